@@ -102,7 +102,7 @@ rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_ex
                          common/read_text
                 DEPS rows env topology kv access health caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
-                     chaos_lab_host chaos_search chaos_stores
+                     chaos_lab chaos_lab_host chaos_search chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(experiments)  # the files of chaos/experiment, inside the program

@@ -49,17 +49,20 @@ Result<experiment::Step> step_of(const Body& body, std::size_t nodes) {
 Result<Level> level_in(const Body& body, const char* name) {
   const auto level = parse_level(TRY(body.text(name)));
   if (!level || *level == Level::any || *level == Level::unspecified)
-    return fail(Code::invalid, "the consistency level must be one, majority or all");
+    return fail(Code::invalid,
+                "the consistency level must be one, majority or all; ap also has local_majority and each_majority");
   return *level;
 }
 
-Result<Settings> changed(Settings settings, const Body& body) {
+Result<Settings> changed(const Operator& it, const Body& body) {
+  Settings settings = it.desk().settings;
   if (body.has("rate")) settings.rate = std::ceil(TRY(body.number("rate", 0, load::traffic_rate_max)));
   if (!body.has("keyspace")) return settings;
   const auto levels = settings.levels.find(TRY(body.text("keyspace")));
   if (levels == settings.levels.end()) return fail(Code::invalid, "the lab has no such keyspace");
   if (body.has("read")) levels->second.read = TRY(level_in(body, "read"));
   if (body.has("write")) levels->second.write = TRY(level_in(body, "write"));
+  for (const Level level : {levels->second.read, levels->second.write}) TRY(it.check_level(levels->first, level));
   return settings;
 }
 
@@ -70,7 +73,7 @@ Result<Commands> operate(Operator& it, const std::string& call, const Body& body
   if (call == "heal" && !body.has("troubles")) return it.heal_all(now);
   if (call == "heal") return it.heal(TRY(body.texts("troubles")), now);
   if (call != "settings") return fail(Code::invalid, "the lab has no such action");
-  it.set(TRY(changed(it.desk().settings, body)), now);
+  it.set(TRY(changed(it, body)), now);
   return Commands();
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "chaos/lab/body.h"
+#include "chaos/lab/regions.h"
 #include "topology/durability.h"
 
 namespace rift::chaos::lab {
@@ -39,6 +40,7 @@ std::string keyspace_text(const topology::KeyspaceSpec& spec) {
   if (spec.sloppy) text += "sloppy = true\n";
   if (spec.wall_clock) text += "clock = \"wall\"\n";
   if (spec.merge != topology::Merge::lww) text += fmt::format("merge = \"{}\"\n", to_string(spec.merge));
+  if (!spec.leader_region.empty()) text += fmt::format("leader_region = \"{}\"\n", spec.leader_region);
   if (spec.grace) text += "purge = \"grace\"\n";
   return text;
 }
@@ -59,6 +61,7 @@ std::string details_of(const fault::Fault& fault) {
 
 void Journal::note(const Situation& situation, Time now) {
   nodes_ = situation.nodes.size();
+  geography_ = situation.geography;
   std::vector<Trouble> begun = situation.troubles;
   for (Step& step : steps_) {
     if (!step.end && std::erase(begun, step.trouble) == 0) step.end = now;
@@ -124,6 +127,7 @@ std::string Journal::text(const std::vector<topology::KeyspaceSpec>& keyspaces, 
   }
   std::string text = fmt::format("title = \"Recorded in the lab\"\nnodes = {}\nlength = {}\n", nodes_,
                                  seconds(last + calm_after - zero));
+  text += region_tables(geography_);
   for (const topology::KeyspaceSpec& keyspace : keyspaces) text += keyspace_text(keyspace);
   return text + steps + loads_text(zero, last + calm_after - step_time_min);
 }

@@ -42,6 +42,7 @@ class Journal {
   std::string loads_text(Time zero, Time end) const;
 
   std::size_t nodes_ = 0;
+  fault::Geography geography_;
   std::deque<Step> steps_;
   std::deque<Change> changes_;
   std::vector<std::pair<Time, load::SingleRequest>> requests_;

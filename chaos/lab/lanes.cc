@@ -13,7 +13,7 @@ void Lanes::open(const Row& row, Time invoke) { strips_[row].open.insert(invoke)
 void Lanes::close(const Row& row, Time invoke, Time complete) {
   Strip& strip = strips_.at(row);
   strip.open.extract(invoke);
-  if (complete - invoke <= slow_answer) return;
+  if (complete - invoke <= slow_) return;
   for (std::int64_t second = second_of(invoke); second <= second_of(complete); ++second) {
     if (Cell* cell = strip.cell_for(second)) cell->has_waiting = true;
   }
@@ -68,7 +68,7 @@ bool Lanes::has_waiting(const Row& row, std::int64_t second, Time now) const {
   const Cell& cell = strip->second.cells[static_cast<std::size_t>(second % lane_seconds)];
   const std::multiset<Time>& open = strip->second.open;
   return (cell.second == second && cell.has_waiting) ||
-         (!open.empty() && second_of(*open.begin()) <= second && now - *open.begin() > slow_answer);
+         (!open.empty() && second_of(*open.begin()) <= second && now - *open.begin() > slow_);
 }
 
 std::optional<Mark> Lanes::worst(const Row& row, std::int64_t second) const {

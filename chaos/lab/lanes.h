@@ -25,6 +25,9 @@ struct Totals {
 class Lanes {
  public:
   using Row = std::pair<std::string, NodeId>;  // keyspace and node
+  Lanes() = default;
+  explicit Lanes(Duration slow) : slow_(slow) {}
+
   // A request is open between these two calls.
   void open(const Row& row, Time invoke);
   void close(const Row& row, Time invoke, Time complete);
@@ -35,7 +38,7 @@ class Lanes {
   Totals totals(const Row& row) const;
   bool has(const Row& row, std::int64_t second, Mark mark) const;
   std::uint64_t open_since(const Row& row, Time time) const;  // requests that began by then
-  // Whether a request was open in that second, and has been open for longer than `slow_answer`.
+  // Whether a request was open in that second, and has been open for longer than `slow`.
   bool has_waiting(const Row& row, std::int64_t second, Time now) const;
   // The worst answer of that second, losses aside; nothing if no request ended in it.
   std::optional<Mark> worst(const Row& row, std::int64_t second) const;
@@ -60,6 +63,7 @@ class Lanes {
   };
   const Examples* find(const Row& row, std::optional<std::int64_t> second) const;
 
+  Duration slow_ = slow_answer;
   std::map<Row, Strip> strips_;
 };
 

@@ -15,12 +15,18 @@ constexpr Duration cart_quiet = std::chrono::milliseconds(500);
 // Until this long after the heal, a slow response may be due to the fault.
 constexpr Duration aftermath = std::chrono::seconds(5);
 
+// A client reads a cart before it adds an item, unless the cart is a set.
+bool is_one_request(const history::Operation& op, const topology::Keyspace& keyspace) {
+  return op.kind != history::Kind::add || keyspace.merge == topology::Merge::set;
+}
+
 }  // namespace
 
 Observer::Observer(Options options, load::Store& store)
     : options_(std::move(options)),
       audit_store_(options_.audit_store != nullptr ? *options_.audit_store : store),
-      scene_{.keyspaces = options_.keyspaces, .desk = options_.desk},
+      scene_{
+          .keyspaces = options_.keyspaces, .desk = options_.desk, .lanes = Lanes(slow_after(options_.desk.situation))},
       loss_logs_(options_.read_losses,
                  [this](const std::string& keyspace, const ConcurrentLoss& loss) {
                    if (const auto lost = judge_.note_loss(keyspace, loss)) count(*lost);
@@ -65,10 +71,13 @@ void Observer::on_end(Ended ended) {
                        2 * situation.reached_by(ended.op.node, owners).size() > owners.size();
   scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended, situation),
                    [&] { return explain(ended, {.mode = keyspace.mode, .owners = owners, .situation = situation}); });
+  if (!situation.geography.empty() && history::is_answered(ended.op) && is_one_request(ended.op, keyspace))
+    scene_.times.note({keyspace.name, situation.geography.region_of(ended.op.node), history::is_write(ended.op)},
+                      ended.op.invoke, ended.op.complete);
   measures_.note(ended.op, scene_);
   const bool is_calm =
       scene_.bands.empty() || ended.op.invoke - aftermath > scene_.bands.back().to.value_or(Time::max());
-  if (is_calm) backoff_.note(ended.op.complete - ended.op.invoke > slow_answer);
+  if (is_calm) backoff_.note(ended.op.complete - ended.op.invoke > slow_after(situation));
   if (options_.on_end) options_.on_end(ended.op);
 }
 
@@ -106,7 +115,8 @@ void Observer::take(Desk desk, Time now) {
     // The faults of one experiment count together.
     const bool was_calm =
         before.situation.is_whole() && (!scene_.healed || (scene_.agreed_after && before.playing.empty()));
-    if (was_calm) begin_counting();
+    // Between regions, the calm start of a lesson has costs too, and its report counts them.
+    if (was_calm && (before.playing.empty() || situation.geography.empty())) begin_counting();
     before_heal_ = before.situation;
     loss_logs_.note_clocks(before.situation, now);
     scene_.healed = situation.is_whole() ? std::optional(now) : std::nullopt;

@@ -6,6 +6,8 @@
 
 #include "base/node_list.h"
 #include "chaos/experiment/faults_of.h"
+#include "chaos/lab/regions.h"
+#include "topology/regions.h"
 
 namespace rift::chaos::lab {
 
@@ -132,7 +134,11 @@ Result<Commands> Operator::clean_up(Time now) {
   return heal(std::vector(own_troubles_), now);
 }
 
-// Clients share carts only during a fault, so that every loss on the page is due to one.
+Result<void> Operator::check_level(const std::string& keyspace, Level level) const {
+  return topology::check_regional_level(*options_.map->find(keyspace), level);
+}
+
+// Clients share carts only during a fault, so that every lost item on the page is due to one.
 void Operator::set(Settings settings, Time now) {
   desk_.settings = std::move(settings);
   desk_.settings.shares_carts = !desk_.situation.is_whole();
@@ -140,7 +146,8 @@ void Operator::set(Settings settings, Time now) {
 }
 
 Result<Commands> Operator::play(experiment::Experiment experiment, Time now) {
-  const std::string why_not = why_not_playable(experiment, desk_.situation.nodes.size(), options_.keyspaces);
+  const std::string why_not =
+      why_not_playable(experiment, desk_.situation.nodes.size(), options_.keyspaces, desk_.situation.geography);
   if (!why_not.empty()) return fail(Code::unsupported, why_not);
   Commands commands = TRY(start_again(now));
   desk_.playing = experiment.name;
@@ -179,17 +186,19 @@ Result<void> Operator::go_on(Play& play, Time now) {
 }
 
 std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
-                             const std::vector<topology::KeyspaceSpec>& keyspaces) {
+                             const std::vector<topology::KeyspaceSpec>& keyspaces, const fault::Geography& geography) {
   if (experiment.protocol == experiment::Protocol::redis)
     return "the lab's clients do not support the Redis protocol; use `rift chaos run`";
   if (!experiment.requests.empty()) return "the lab does not play [[request]]; remove it, or use `rift chaos run`";
   if (!experiment.stores.empty()) return "the lab does not support 'store'; use `rift chaos run`";
   if (experiment.founders() != nodes)
     return fmt::format("the experiment needs {} nodes, but this cluster has {}", experiment.founders(), nodes);
+  if (!are_alike(experiment.geography, geography))
+    return "the experiment and this cluster differ in their regions or round trips";
   for (const topology::KeyspaceSpec& wanted : experiment.keyspaces) {
     const auto found = std::ranges::find(keyspaces, wanted.name, &topology::KeyspaceSpec::name);
     const auto promises = [](const auto& it) {
-      return std::tie(it.mode, it.copies, it.atomic, it.sloppy, it.wall_clock, it.merge, it.grace);
+      return std::tie(it.mode, it.copies, it.atomic, it.sloppy, it.wall_clock, it.merge, it.grace, it.leader_region);
     };
     if (found == keyspaces.end() || promises(*found) != promises(wanted))
       return fmt::format(

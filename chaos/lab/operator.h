@@ -55,6 +55,8 @@ class Operator {
   Result<Commands> start_again(Time now);  // also forgets the counts, the journal and the settings
   Result<Commands> play(experiment::Experiment experiment, Time now);
   void set(Settings settings, Time now);
+  // Fails if the keyspace, which must exist, does not offer the level.
+  Result<void> check_level(const std::string& keyspace, Level level) const;
   // Ends the faults that the lab has made, and no others.
   Result<Commands> clean_up(Time now);
 
@@ -84,6 +86,7 @@ class Operator {
 
 // Why the lab cannot play this experiment on such a cluster; empty if it can.
 std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
-                             const std::vector<topology::KeyspaceSpec>& keyspaces);
+                             const std::vector<topology::KeyspaceSpec>& keyspaces,
+                             const fault::Geography& geography = {});
 
 }  // namespace rift::chaos::lab

@@ -7,6 +7,7 @@
 
 #include "base/node_list.h"
 #include "base/text.h"
+#include "chaos/lab/regions.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
@@ -51,7 +52,9 @@ std::string everybody(const Scene& scene, const Totals& totals) {
 }
 
 std::string clients_of(const Scene& scene, const fault::Nodes& nodes) {
-  return nodes == scene.desk.situation.nodes ? "all clients" : "the clients of " + report::listed(nodes);
+  return nodes == scene.desk.situation.nodes
+             ? "all clients"
+             : "the clients of " + listed_by_region(nodes, scene.desk.situation.geography);
 }
 
 std::uint64_t waiting_at(const Scene& scene, const std::string& keyspace, const fault::Nodes& nodes) {
@@ -76,7 +79,8 @@ std::string election_words(const Scene& scene, const std::string& keyspace) {
     const ReplicaRole role = scene.replica(keyspace, node)->role;
     return role == ReplicaRole::pre_candidate || role == ReplicaRole::candidate;
   });
-  return fmt::format("{} a new leader among {}", has_begun ? "is electing" : "must elect", report::listed(electors));
+  return fmt::format("{} a new leader among {}", has_begun ? "is electing" : "must elect",
+                     listed_by_region(electors, scene.desk.situation.geography));
 }
 
 // What the keyspace does at present instead of serving: "refuses the clients of n1 (30 requests)".
@@ -187,7 +191,10 @@ fault::Nodes Scene::electors(const std::string& keyspace) const {
 
 std::uint64_t Scene::waiting(const Lanes::Row& row) const {
   const bool may_hang = !desk.situation.is_whole() && needs_other_nodes(*this, row.first);
-  return lanes.open_since(row, now - (may_hang ? overdue_in_fault : slow_answer));
+  if (!may_hang) return lanes.open_since(row, now - slow_after(desk.situation));
+  const fault::Nodes& nodes = desk.situation.nodes;
+  const bool is_cut_off = 2 * desk.situation.reached_by(row.second, nodes).size() <= nodes.size();
+  return lanes.open_since(row, now - overdue_in_fault - (is_cut_off ? Duration() : travel_allowance(desk.situation)));
 }
 
 Totals Scene::totals(const std::string& keyspace) const {

@@ -6,6 +6,7 @@
 
 #include "chaos/lab/lanes.h"
 #include "chaos/lab/operator.h"
+#include "chaos/lab/response_times.h"
 #include "kv/admin.h"
 
 namespace rift::chaos::lab {
@@ -24,6 +25,7 @@ struct Scene {
   std::map<NodeId, NodeStatus> statuses{};            // of the nodes that answer
   std::map<PartitionId, LogIndex> earlier_commits{};  // the highest, in the statuses before these
   Lanes lanes{};
+  ResponseTimes times{};     // only with regions
   std::deque<Band> bands{};  // of the last minute
 
   // The totals of the lanes, and what follows, count from the first fault after a calm time.

@@ -4,8 +4,10 @@
 #include "base/node_list.h"
 #include "base/text.h"
 #include "chaos/check/elements.h"
+#include "chaos/lab/regions.h"
 #include "chaos/lab/scene.h"
 #include "topology/durability.h"
+#include "topology/regions.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -29,13 +31,13 @@ json totals_json(const Totals& totals) {
   return counts;
 }
 
-json trouble_json(const Trouble& trouble) {
+json trouble_json(const Trouble& trouble, const fault::Geography& geography) {
   const fault::Links links = links_of(trouble.fault);
   json ways = json::array();
   for (const fault::Link& link : links) ways.push_back(to_string(link.from) + ">" + to_string(link.to));
   return {{"id", trouble.id},
           {"kind", fault::name_of(trouble.fault)},
-          {"words", in_words(trouble.fault)},
+          {"words", in_words(trouble.fault, geography)},
           {"nodes", names(fault::nodes_of(trouble.fault))},
           {"links", ways}};
 }
@@ -67,6 +69,39 @@ json cells_json(const Scene& scene, const Lanes::Row& row) {
   return cells;
 }
 
+json region_json(const Situation& situation, const std::string& name) {
+  const fault::Geography& geography = situation.geography;
+  json trips = json::array();
+  for (const fault::Region& other : geography.regions)
+    trips.push_back(to_milliseconds(geography.round_trip(name, other.name)));
+  return {{"name", name}, {"nodes", names(in_region(situation.nodes, name, geography))}, {"round_trips", trips}};
+}
+
+json medians_json(const Scene& scene, const std::string& keyspace) {
+  json medians = json::array();
+  for (const fault::Region& region : scene.desk.situation.geography.regions) {
+    json& both = medians.emplace_back();
+    for (const bool of_writes : {false, true}) {
+      const auto median = scene.times.median({keyspace, region.name, of_writes}, scene.now);
+      both[of_writes ? "write" : "read"] = median ? json(to_milliseconds(*median)) : json();
+    }
+  }
+  return medians;
+}
+
+json offered_levels(const Scene& scene, const topology::KeyspaceSpec& spec) {
+  topology::Keyspace keyspace;
+  keyspace.mode = spec.mode;
+  keyspace.atomic = spec.atomic;
+  keyspace.sloppy = spec.sloppy;
+  json offered = json::array();
+  for (const Level level : {Level::one, Level::local_majority, Level::majority, Level::each_majority, Level::all}) {
+    if (is_regional(level) && scene.desk.situation.geography.empty()) continue;
+    if (topology::check_regional_level(keyspace, level)) offered.push_back(to_string(level));
+  }
+  return offered;
+}
+
 json lane_json(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
   json rows = json::array();
   for (const NodeId node : scene.desk.situation.nodes) {
@@ -82,6 +117,8 @@ json lane_json(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
           {"merge", to_string(keyspace.merge)},
           {"service", service_in_words(scene, keyspace)},
           {"rows", rows},
+          {"medians", medians_json(scene, keyspace.name)},
+          {"levels", offered_levels(scene, keyspace)},
           {"read", ascii_lower(to_string(levels.read))},
           {"write", ascii_lower(to_string(levels.write))},
           {"totals", totals_json(scene.totals(keyspace.name))}};
@@ -105,6 +142,7 @@ json lost_json(const LostWrite& lost) {
 
 std::string to_json(const Scene& scene) {
   const Desk& desk = scene.desk;
+  const fault::Geography& geography = desk.situation.geography;
   const auto band_json = [&](const Scene::Band& band) {
     return json{{"from", second_of(band.from)}, {"to", second_of(band.to.value_or(scene.now))}, {"words", band.words}};
   };
@@ -118,7 +156,8 @@ std::string to_json(const Scene& scene) {
        {"error", desk.error},
        {"nodes", list_of(desk.situation.nodes, [&](NodeId node) { return node_json(scene, node); })},
        {"sides", list_of(desk.situation.sides(), names)},
-       {"troubles", list_of(desk.situation.troubles, trouble_json)},
+       {"troubles", list_of(desk.situation.troubles, [&](const Trouble& it) { return trouble_json(it, geography); })},
+       {"regions", list_of(geography.regions, [&](const auto& it) { return region_json(desk.situation, it.name); })},
        {"lanes", list_of(scene.keyspaces, [&](const auto& keyspace) { return lane_json(scene, keyspace); })},
        {"bands", list_of(scene.bands, band_json)},
        {"lost", list_of(scene.lost, lost_json)},

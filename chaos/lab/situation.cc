@@ -7,6 +7,7 @@
 
 #include "base/node_list.h"
 #include "base/text.h"
+#include "chaos/lab/regions.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
@@ -24,24 +25,19 @@ const fault::Links* slowed_links(const fault::Fault& fault) {
   return limit != nullptr ? &limit->links : nullptr;
 }
 
-std::string group_words(const fault::Nodes& nodes) {
-  std::vector<std::string> names;
-  for (const NodeId node : nodes) names.push_back(node == NodeId() ? "the clients" : to_string(node));
-  return listed(names);
-}
-
-std::string cut_words(const fault::Cut& cut) {
+std::string cut_words(const fault::Cut& cut, const fault::Geography& geography) {
   fault::Nodes others;
   for (std::size_t i = 1; i < cut.groups.size(); ++i)
     others.insert(others.end(), cut.groups[i].begin(), cut.groups[i].end());
   if (cut.groups.size() > 2) return fmt::format("the network is cut into {} parts", cut.groups.size());
-  return fmt::format("{} cannot {} {}", group_words(cut.groups.front()), cut.is_one_way ? "send to" : "reach",
-                     group_words(others));
+  return fmt::format("{} cannot {} {}", listed_by_region(cut.groups.front(), geography),
+                     cut.is_one_way ? "send to" : "reach", listed_by_region(others, geography));
 }
 
 std::string link_words(const fault::Fault& fault, const fault::Links& links) {
-  const std::string way = fmt::format(fmt::runtime(links.size() == 1 ? "from {} to {}" : "between {} and {}"),
-                                      group_words({links.front().from}), group_words({links.front().to}));
+  const std::string way =
+      fmt::format(fmt::runtime(links.size() == 1 ? "from {} to {}" : "between {} and {}"),
+                  listed_by_region({links.front().from}, {}), listed_by_region({links.front().to}, {}));
   if (const auto* delay = std::get_if<fault::Delay>(&fault))
     return fmt::format("messages {} take {} longer", way, report::in_seconds(delay->delay));
   return fmt::format("the link {} {}", way,
@@ -72,7 +68,11 @@ std::string split_words(const Situation& situation) {
   }
   if (apart == situation.nodes)
     return fmt::format("the network is split into {} parts, and none has a majority", sides.size());
-  return fmt::format("{} {} cut off", listed(apart), apart.size() == 1 ? "is" : "are");
+  const fault::Geography& geography = situation.geography;
+  const bool is_one = apart.size() == 1 || std::ranges::any_of(geography.regions, [&](const fault::Region& region) {
+                        return std::ranges::is_permutation(region.nodes, apart);
+                      });
+  return fmt::format("{} {} cut off", listed_by_region(apart, geography), is_one ? "is" : "are");
 }
 
 }  // namespace
@@ -139,8 +139,8 @@ std::string where_of(const fault::Fault& fault) {
   return text;
 }
 
-std::string in_words(const fault::Fault& fault) {
-  if (const auto* cut = std::get_if<fault::Cut>(&fault)) return cut_words(*cut);
+std::string in_words(const fault::Fault& fault, const fault::Geography& geography) {
+  if (const auto* cut = std::get_if<fault::Cut>(&fault)) return cut_words(*cut, geography);
   if (const fault::Links* links = slowed_links(fault)) return link_words(fault, *links);
   const std::string nodes = listed(fault::nodes_of(fault));
   if (const auto* clock = std::get_if<fault::StepClock>(&fault)) {
@@ -151,7 +151,10 @@ std::string in_words(const fault::Fault& fault) {
 }
 
 std::string in_words(const Situation& situation) {
-  if (situation.is_whole()) return counted(situation.nodes.size(), "node", "nodes") + ", all connected";
+  const std::size_t regions = situation.geography.regions.size();
+  if (situation.is_whole())
+    return counted(situation.nodes.size(), "node") + (regions > 0 ? " in " + counted(regions, "region") : "") +
+           ", all connected";
   std::vector<std::string> parts;
   const std::string split = split_words(situation);
   if (!split.empty()) parts.push_back(split);
@@ -159,7 +162,8 @@ std::string in_words(const Situation& situation) {
   if (!slow.empty()) parts.push_back(slow);
   for (const Trouble& trouble : situation.troubles) {
     if (!slow.empty() && slowed_links(trouble.fault) != nullptr) continue;
-    if (split.empty() || !std::holds_alternative<fault::Cut>(trouble.fault)) parts.push_back(in_words(trouble.fault));
+    if (split.empty() || !std::holds_alternative<fault::Cut>(trouble.fault))
+      parts.push_back(in_words(trouble.fault, situation.geography));
   }
   if (parts.size() > named_troubles_max) {
     parts[named_troubles_max - 1] = fmt::format("{} more faults are active", parts.size() - named_troubles_max + 1);

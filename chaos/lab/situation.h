@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "chaos/fault/fault.h"
+#include "chaos/fault/geography.h"
 
 namespace rift::chaos::lab {
 
@@ -19,6 +20,7 @@ struct Trouble {
 struct Situation {
   fault::Nodes nodes{};
   std::vector<Trouble> troubles{};
+  fault::Geography geography{};  // its delays are no trouble
 
   bool is_whole() const { return troubles.empty(); }
   fault::Links cut_links() const;
@@ -37,7 +39,7 @@ fault::Links links_of(const fault::Fault& fault);
 // The fault in the words of an experiment file: "n1, n2 / n3", "n1 > n2" or "n3".
 std::string where_of(const fault::Fault& fault);
 // "n1 cannot send to n2", "n3 is dead".
-std::string in_words(const fault::Fault& fault);
+std::string in_words(const fault::Fault& fault, const fault::Geography& geography = {});
 // "n1 and n2 are cut off", or "5 nodes, all connected".
 std::string in_words(const Situation& situation);
 

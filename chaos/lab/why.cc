@@ -6,6 +6,7 @@
 
 #include "base/node_list.h"
 #include "chaos/check/elements.h"
+#include "chaos/lab/quorums.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
@@ -20,15 +21,38 @@ std::string deed_of(const Operation& op) {
   return fmt::format("{} {}", op.kind == Kind::read ? "read" : "write", op.key.view());
 }
 
-const char* level_name(Level level) {
-  return level == Level::all ? "ALL" : level == Level::majority ? "MAJORITY" : "ONE";
+bool is_at(Level regional, const Ended& ended, const Circumstances& around) {
+  return ended.request.level == regional && !around.situation.geography.empty();
 }
 
-// A cp write is committed by a majority, whatever its level.
-std::size_t needed_by(const caller::Operation& request, const Circumstances& around) {
-  if (request.level == Level::all) return around.owners.size();
-  const bool is_cp_write = around.mode == Mode::cp && is_write(request.verb);
-  return request.level == Level::majority || is_cp_write ? around.owners.size() / 2 + 1 : 1;
+std::string moral_of_confirmed_read(const Circumstances& around) {
+  if (around.owners.size() == 3)
+    return "The leader and one follower are a majority. The leader first verified that one still follows it, so no "
+           "newer value can exist. If a follower has the read, its own request to the leader is that proof.";
+  return "The leader first verified that a majority of the replicas still follows it, so no newer value can exist.";
+}
+
+// Empty if regions do not explain the time.
+std::string moral_of_distance(const Ended& ended, const Circumstances& around) {
+  if (around.situation.geography.empty()) return {};
+  const Level level = ended.request.level;
+  if (level == Level::local_majority) return "LOCAL_MAJORITY waits for no other region.";
+  if (level == Level::each_majority || level == Level::all)
+    return "This level waits for the farthest region that has a replica.";
+  if (around.mode == Mode::cp && is_write(ended.request.verb))
+    return "A write takes a round trip to the leader, and another from there to the nearest majority.";
+  return level == Level::majority ? "MAJORITY waits for the nearest regions that together hold most of the replicas."
+                                  : "";
+}
+
+std::string moral_of_stale_read(const Ended& ended, const Circumstances& around) {
+  const std::string cause = "The replicas that responded had not received that write yet. ";
+  if (is_at(Level::local_majority, ended, around))
+    return cause +
+           "A read at LOCAL_MAJORITY is sure to see only the writes at that level in its own region, and those at "
+           "EACH_MAJORITY or ALL.";
+  const bool is_only_far = around.situation.is_whole() && !around.situation.geography.empty();
+  return cause + "Stale reads are the price of " + (is_only_far ? "not waiting for other regions." : "availability.");
 }
 
 bool is_refusal(const Ended& ended) {
@@ -44,9 +68,8 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
            (may_have_written ? "The write may still have happened." : "A real client would fail over to another node.");
   }
   if (mark == Mark::election) {
-    return std::string(
-               "All requests go through the leader, and the majority was electing a new one. That takes about a "
-               "second. ") +
+    return std::string("All requests go through the leader, and the majority was electing a new one. That takes ") +
+           (around.situation.geography.empty() ? "about a second. " : "a second and a few round trips. ") +
            (may_have_written ? "The write may still take effect." : "A real client would try again.");
   }
   if (may_have_written)
@@ -62,6 +85,10 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
   if (ended.request.level == Level::all)
     return "ALL needs every replica, so one unreachable node blocks these requests on both sides of a network "
            "partition.";
+  if (is_at(Level::each_majority, ended, around))
+    return "EACH_MAJORITY needs a majority in every region, so a single region can block these requests.";
+  if (is_at(Level::local_majority, ended, around))
+    return "LOCAL_MAJORITY counts only the replicas in the region of " + node + ". Other regions cannot stand in.";
   return "Without a quorum, " + node +
          " could miss or contradict a write on the other side. It refuses the request to stay consistent.";
 }
@@ -71,7 +98,7 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
 Mark mark_of(const Ended& ended, const Situation& situation) {
   if (ended.missed != nullptr) return Mark::stale;
   if (history::is_answered(ended.op))
-    return ended.op.complete - ended.op.invoke > slow_answer ? Mark::waited : Mark::answered;
+    return ended.op.complete - ended.op.invoke > slow_after(situation) ? Mark::waited : Mark::answered;
   if (holds(situation.stopped(), ended.op.node) || ended.response.code == Code::unreachable) return Mark::down;
   if (ended.met_election) return Mark::election;
   return is_refusal(ended) ? Mark::refused : Mark::unknown;
@@ -80,10 +107,10 @@ Mark mark_of(const Ended& ended, const Situation& situation) {
 Why explain(const Ended& ended, const Circumstances& around) {
   const Operation& op = ended.op;
   const Mark mark = mark_of(ended, around.situation);
-  const std::size_t needed = needed_by(ended.request, around);
+  const std::vector<Quorum> quorums = quorums_of(ended, around);
   const bool is_served = history::is_answered(op);
   Why why{.sentence = fmt::format("A client asked {} to {} in {}", to_string(op.node), deed_of(op), op.keyspace.view()),
-          .owners = around.owners,
+          .owners = quorums.size() == 1 ? quorums.front().owners : around.owners,
           .answering =
               is_served ? ended.response.receipt.acknowledged_by : around.situation.reached_by(op.node, around.owners),
           .reason = report::printable(ended.response.why),
@@ -91,18 +118,13 @@ Why explain(const Ended& ended, const Circumstances& around) {
           .key = op.key.str()};
   std::sort(why.owners.begin(), why.owners.end());
   if (is_served && why.answering.empty()) why.answering = {ended.response.receipt.served_by};
-  why.arithmetic = fmt::format("{} of {} replicas {}. {} at {} needs {}.", why.answering.size(), around.owners.size(),
-                               is_served ? "responded" : "can be reached from " + to_string(op.node),
-                               is_write(ended.request.verb) ? "This write"
-                               : op.kind == Kind::add       ? "Reading the cart first"
-                                                            : "This read",
-                               level_name(ended.request.level), needed);
+  why.arithmetic = arithmetic_of(ended, quorums, why.answering);
+  why.moral = moral_of_distance(ended, around);
   // The receipt of such a read does not name those who confirmed it.
   if (is_served && around.mode == Mode::cp && ended.request.verb == Verb::get &&
       ended.request.level == Level::majority) {
     why.owners.clear();
-    why.moral =
-        "The leader first verified that a majority of the replicas still follows it, so no newer value can exist.";
+    why.moral = moral_of_confirmed_read(around);
   }
   if (mark == Mark::answered || mark == Mark::waited) {
     why.sentence += fmt::format(", and got a response after {}.", report::in_seconds(op.complete - op.invoke));
@@ -113,13 +135,13 @@ Why explain(const Ended& ended, const Circumstances& around) {
   } else if (mark == Mark::stale) {
     why.sentence += fmt::format(", and got a stale value: {} had acknowledged a newer one {} earlier.",
                                 to_string(ended.missed->node), report::in_seconds(op.invoke - ended.missed->complete));
-    why.moral =
-        "The replicas that responded had not received that write yet. Stale reads are the price of availability.";
+    why.moral = moral_of_stale_read(ended, around);
   } else {
     why.sentence += !is_refusal(ended)   ? ", and the outcome is unknown."
                     : mark == Mark::down ? ", and could not connect."
                                          : ", and was refused.";
-    why.moral = moral_of_failure(ended, around, why.answering.size() >= needed);
+    const auto is_met = [&](const Quorum& quorum) { return quorum.count_among(why.answering) >= quorum.needed; };
+    why.moral = moral_of_failure(ended, around, std::ranges::all_of(quorums, is_met));
   }
   return why;
 }

@@ -21,6 +21,10 @@ struct Ended {
 enum class Mark : std::uint8_t { answered, down, waited, stale, election, unknown, refused, lost };
 constexpr std::size_t mark_count = 8;
 constexpr Duration slow_answer = std::chrono::milliseconds(250);
+// What distance alone may add to an operation. Filling a cart takes two requests, and each may
+// travel to a leader and on to its nearest quorum.
+inline Duration travel_allowance(const Situation& situation) { return 3 * situation.geography.longest_round_trip(); }
+inline Duration slow_after(const Situation& situation) { return slow_answer + travel_allowance(situation); }
 Mark mark_of(const Ended& ended, const Situation& situation);
 
 struct Why {

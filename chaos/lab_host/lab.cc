@@ -37,7 +37,7 @@ class Lab::Impl {
       return fail(Code::not_ready, "the lab needs a cluster without active faults, but " + in_words(situation));
     const cluster::Plan plan = TRY(cluster::read_plan(options_.dir));
     const auto endpoints = live::direct_endpoints(plan);
-    Prepared prepared = TRY(prepare(endpoints, options_.file));
+    Prepared prepared = TRY(prepare(endpoints, situation.geography, options_.file));
     keys_ = TRY(Keys::connect(endpoints));
     store_ = TRY(live::LiveStore::connect(live::client_endpoints(plan), {}, observer_mail_, clock_));
     observer_.emplace(Observer::Options{.keyspaces = prepared.keyspaces,

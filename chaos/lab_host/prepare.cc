@@ -5,9 +5,9 @@
 #include <fmt/core.h>
 
 #include "admin/members.h"
-#include "chaos/experiment/file.h"
 #include "chaos/lab/course/lessons.h"
 #include "chaos/lab/operator.h"
+#include "chaos/lab/regions.h"
 #include "client/admin.h"
 #include "client/client.h"
 
@@ -28,6 +28,7 @@ topology::KeyspaceSpec spec_of(const topology::Keyspace& keyspace) {
   spec.wall_clock = keyspace.wall_clock;
   spec.merge = keyspace.merge;
   spec.grace = keyspace.grace;
+  spec.leader_region = keyspace.leader_region;
   return spec;
 }
 
@@ -70,14 +71,14 @@ void lead_from_first_owners(const std::map<NodeId, std::string>& endpoints, cons
 
 }  // namespace
 
-Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints,
+Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints, const fault::Geography& geography,
                          const std::optional<experiment::Experiment>& file) {
   const std::size_t nodes = endpoints.size();
-  const auto twins = experiment::parse_experiment(fmt::format("nodes = {}", nodes), "the lab");
+  const auto twins = default_cluster(static_cast<std::uint32_t>(nodes), geography);
   if (!twins)
     return fail(Code::invalid, fmt::format("the lab supports at most 9 nodes, but this cluster has {}", nodes));
   const auto misfit = [&](const std::vector<topology::KeyspaceSpec>& keyspaces) -> Result<void> {
-    const std::string why = file ? why_not_playable(*file, nodes, keyspaces) : "";
+    const std::string why = file ? why_not_playable(*file, nodes, keyspaces, geography) : "";
     return why.empty() ? Result<void>() : fail(Code::invalid, file->name + " cannot run in the lab: " + why);
   };
   const auto& wanted = (file ? *file : *twins).keyspaces;
@@ -97,7 +98,7 @@ Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints,
   }
   for (experiment::Experiment& lesson : course_lessons()) {
     const bool is_new = !file || file->name != lesson.name;
-    if (is_new && why_not_playable(lesson, nodes, prepared.keyspaces).empty())
+    if (is_new && why_not_playable(lesson, nodes, prepared.keyspaces, geography).empty())
       prepared.lessons.push_back(std::move(lesson));
   }
   TRY(await_service(endpoints.begin()->second, prepared.keyspaces));

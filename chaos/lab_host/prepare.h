@@ -15,7 +15,7 @@ struct Prepared {
 
 // Creates the keyspaces of `file`, or else bank and carts, unless the cluster has them. Returns
 // once every node serves them.
-Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints,
+Result<Prepared> prepare(const std::map<NodeId, std::string>& endpoints, const fault::Geography& geography,
                          const std::optional<experiment::Experiment>& file);
 
 }  // namespace rift::chaos::lab

@@ -178,6 +178,18 @@ Result<void> read_node(const json& report, Situation& situation) {
   return {};
 }
 
+Result<fault::Geography> read_geography(const json& network) {
+  fault::Geography geography;
+  for (const json& region : network.value("regions", json::array())) {
+    geography.regions.push_back({.name = region.at("name"), .nodes = {}});
+    for (const json& node : region.at("nodes")) geography.regions.back().nodes.push_back(TRY(live::parse_node(node)));
+  }
+  for (const json& trip : network.value("round_trips", json::array()))
+    geography.round_trips[trip.at("between").get<std::pair<std::string, std::string>>()] =
+        Duration(std::llround(trip.at("ms").get<double>() * 1e6));
+  return geography;
+}
+
 }  // namespace
 
 Result<Situation> Remote::look() const {
@@ -185,6 +197,7 @@ Result<Situation> Remote::look() const {
   const json network = TRY(ask(dir_, {{"do", "show"}}));
   try {
     Situation situation;
+    situation.geography = TRY(read_geography(network));
     for (const json& cut : network.at("cuts")) situation.troubles.push_back(TRY(read_cut(cut)));
     for (const json& node : status.at("nodes")) TRY(read_node(node, situation));
     for (const json& link : network.at("links")) TRY(read_link(link, situation.troubles));

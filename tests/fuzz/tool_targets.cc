@@ -86,7 +86,7 @@ bool lab_links(ByteView bytes) {
 }
 
 Seeds lab_link_seeds() {
-  return {R"({"seed":7,"nodes":3,"lesson":"A1","at":5000000,"digest":"0123456789abcdef"})",
+  return {R"({"seed":7,"nodes":3,"regions":true,"lesson":"A1","at":5000000,"digest":"0123456789abcdef"})",
           R"({"lesson":"\"","digest":"\""})",
           R"({"actions":[{"at":1,"strike":{"action":"kill","where":"n1"}},{"at":2,"key":{"key":"k","value":"v"}}]})"};
 }

@@ -8,7 +8,7 @@
 namespace rift::chaos::lab {
 
 // In teaching order: a lesson uses only the terms that it or an earlier one has explained. Each has
-// five nodes and the keyspaces bank (cp) and carts (ap).
+// the keyspaces bank (cp) and carts (ap), on five nodes or on the nine of lab_world().
 std::vector<experiment::Experiment> course_lessons();
 
 }  // namespace rift::chaos::lab

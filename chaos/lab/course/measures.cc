@@ -7,6 +7,7 @@
 #include "base/percentile.h"
 #include "base/text.h"
 #include "chaos/check/availability.h"
+#include "chaos/lab/regions.h"
 #include "chaos/lab/scene.h"
 #include "chaos/report/words.h"
 
@@ -77,9 +78,9 @@ class Measures::Wording {
     std::vector<std::string> parts;
     for (const auto& [is_served, group] : groups) {
       const auto& [nodes, sum] = group;
-      parts.push_back(fmt::format("{} of {}{} {}", grouped(sum.available), grouped(sum.attempts),
-                                  parts.empty() ? noun : "",
-                                  groups.size() == 1 ? "during the fault" : "at " + report::listed(nodes)));
+      parts.push_back(fmt::format(
+          "{} of {}{} {}", grouped(sum.available), grouped(sum.attempts), parts.empty() ? noun : "",
+          groups.size() == 1 ? "during the fault" : "at " + listed_by_region(nodes, scene_.desk.situation.geography)));
     }
     return fmt::format("{} served {}.", keyspace, fmt::join(parts, ", and "));
   }
@@ -104,6 +105,16 @@ class Measures::Wording {
     if (times.empty()) return fmt::format("{} served no read at {}.", keyspace, to_string(node));
     return fmt::format("The median read of {} at {} took {:.1f} ms.", keyspace, to_string(node),
                        to_milliseconds(percentile(times, 0.5)));
+  }
+
+  std::string write_times(const std::string& keyspace) const {
+    std::vector<std::string> parts;
+    for (const fault::Region& region : scene_.desk.situation.geography.regions) {
+      if (const auto median = scene_.times.median({keyspace, region.name, /*is_write=*/true}, scene_.now))
+        parts.push_back(fmt::format("{:.0f} ms in {}", to_milliseconds(*median), region.name));
+    }
+    if (parts.empty()) return keyspace + " served no write.";
+    return fmt::format("The median write to {} took {}.", keyspace, report::listed(parts));
   }
 
   std::string pauses() const {
@@ -191,7 +202,7 @@ class Measures::Wording {
 
 // No panel may show a loss that the outcome leaves unexplained, whatever the lesson is about.
 std::vector<std::string> Measures::sentences(const std::string& lesson, const Scene& scene) const {
-  std::vector<std::string> all = fault_seen_ ? figures_of(lesson, scene) : std::vector<std::string>();
+  std::vector<std::string> all = figures_of(lesson, scene);
   if (all.empty()) return {};
   std::erase(all, "");
   for (const topology::KeyspaceSpec& keyspace : scene.keyspaces) {
@@ -208,6 +219,10 @@ std::vector<std::string> Measures::figures_of(const std::string& lesson, const S
   using Of = Wording::Of;
   const Wording say(*this, scene);
   const NodeId n5(5);
+  if (lesson == "lesson-sydney") return {say.write_times("bank"), say.write_times("carts"), say.stale("carts")};
+  if (!fault_seen_) return {};
+  if (lesson == "lesson-ocean-cable")
+    return {say.service("carts", Of::writes), say.service("carts", Of::reads), say.stale("carts")};
   if (lesson == "lesson-replicas")
     return {say.copies(), say.service("bank", Of::reads), say.service("carts", Of::reads)};
   if (lesson == "lesson-4-leader") return {say.election(), say.pauses(), say.no_loss("bank")};

@@ -1,5 +1,5 @@
 // Measures one lesson while it plays, and words the figures that bear on its question. A lesson of
-// the course has one fault, with a calm time before and after. Has no clock. Single-threaded.
+// the course has at most one fault, between two calm times. Has no clock. Single-threaded.
 #pragma once
 
 #include <map>
@@ -19,7 +19,7 @@ class Measures {
   void note(const history::Operation& ended, const Scene& scene);
   // Call it a few times a second, when the scene has new statuses.
   void look(const Scene& scene);
-  // A few sentences. Empty if the lesson is not one of the course, or no fault was seen.
+  // A few sentences. Empty if the lesson is not one of the course, or its fault was not seen.
   std::vector<std::string> sentences(const std::string& lesson, const Scene& scene) const;
 
  private:

@@ -45,12 +45,13 @@ async function downloadExperiment() {
 /** @param {Scene} first */
 export function setUpControls(first) {
   const names = first.nodes.map((node) => node.name);
-  const few = names.slice(0, Math.max(1, Math.floor((names.length - 1) / 2)));
+  const far = first.regions.slice(1).pop();
+  const few = far?.nodes ?? names.slice(0, Math.max(1, Math.floor((names.length - 1) / 2)));
   const node = selectOf("node");
   node.replaceChildren(...options(names));
   selectOf("other").replaceChildren(...options([...names.slice(1), names[0]]));
   byId("group").replaceChildren(...names.map((name) => html("label", {}, html("input", { type: "checkbox", value: name }), name)));
-  setText(byId("split"), `Split ${few.length > 2 ? `${few[0]}–${few.at(-1)}` : few.join(", ")} off`);
+  setText(byId("split"), `Split ${far ? far.name : few.length > 2 ? `${few[0]}–${few.at(-1)}` : few.join(", ")} off`);
   byId("kill-leader").hidden = first.lanes[0].mode !== "cp";
   /** @type {Record<string, () => unknown>} */
   const actions = {

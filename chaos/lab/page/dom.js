@@ -78,7 +78,7 @@ export function button(text, act) {
 
 /** @param {string[]} names */
 export const options = (names) => names.map((name) => new Option(name));
-export const levelOptions = () => ["one", "majority", "all"].map((name) => new Option(name.toUpperCase(), name));
+export const levelOptions = (levels = ["one", "majority", "all"]) => levels.map((name) => new Option(name.toUpperCase(), name));
 /** @param {string[]} cells */
 export const tableRow = (cells) => html("tr", {}, ...cells.map((cell) => html("td", {}, cell)));
 /** @param {number} count */

@@ -1,9 +1,10 @@
 // Draws messages on their links. A message takes about a millisecond, so its picture trails the
 // true position at a speed that the eye can follow. When time stands still, the two coincide.
+import { wrapped } from "./atlas.js";
 import { isRunning, tickMs } from "./clock.js";
 import { find, reducedMotion, set, svg } from "./dom.js";
 import { between, pathOf } from "./geometry.js";
-import { placeOf } from "./map.js";
+import { scaleOfNodes, wayOf } from "./map.js";
 
 /** @typedef {import("./types.js").Message} Message */
 /**
@@ -42,7 +43,7 @@ const goneAt = (message) => (message.dropped ? 1.8 : 1.1);
 function makeFlight(message) {
   const width = 12 + 6.2 * message.label.length;
   const label = svg("g", {}, svg("rect", { x: -width / 2, y: -9, width, height: 18, rx: 9 }), svg("text", { y: 4 }, message.label));
-  const element = svg("g", {}, svg("circle", { r: message.kind === "heartbeat" ? 4 : 6 }), svg("path", { d: "M-6,-6L6,6M-6,6L6,-6" }), label);
+  const element = svg("g", {}, svg("circle", { r: scaleOfNodes() * (message.kind === "heartbeat" ? 4 : 6) }), svg("path", { d: "M-6,-6L6,6M-6,6L6,-6" }), label);
   layer.append(element);
   const causes = [...flights.values()].filter(({ message: it }) =>
     it.to === message.from && it.mode === message.mode && !it.dropped &&
@@ -58,14 +59,15 @@ function makeFlight(message) {
  * @param {import("./geometry.js").Point[]} labels those that are drawn already
  */
 function draw({ message, element, drawn, waitMs }, labels) {
-  const [from, to] = [placeOf(message.from), placeOf(message.to)];
+  const [from, to] = wayOf(message.from, message.to);
   const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
   const isHeld = message.id === heldId;
-  const start = Math.min(0.5, nodeClearance / length);
-  const end = message.dropped ? 0.5 : Math.max(0.5, 1 - (isHeld ? labelClearance : nodeClearance) / length);
+  const start = Math.min(0.5, (scaleOfNodes() * nodeClearance) / length);
+  const end = message.dropped ? 0.5 : Math.max(0.5, 1 - (isHeld ? labelClearance : scaleOfNodes() * nodeClearance) / length);
   const share = start + (end - start) * Math.min(1, drawn);
-  const { x, y } = between(from, to, share);
-  if (isHeld) set(route, { class: message.mode, d: pathOf([from, { x, y }]) });
+  const reached = between(from, to, share);
+  const { x, y } = wrapped(reached);
+  if (isHeld) set(route, { class: message.mode, d: pathOf([from, reached]) + pathOf([{ x: from.x + x - reached.x, y: from.y }, { x, y }]) });
   const hasRoom = Math.min(share, 1 - share) * length > labelClearance &&
                   labels.every((it) => Math.abs(it.x - x) > 80 || Math.abs(it.y - y) > 20);
   const isDead = message.dropped && drawn >= 1;

@@ -46,7 +46,7 @@ export async function showKey(keyspace, key) {
 export function setUpKeys(scene) {
   selectOf("key-space").replaceChildren(...options(scene.lanes.map((lane) => lane.keyspace).reverse()));
   selectOf("key-node").replaceChildren(...options(scene.nodes.map((node) => node.name)));
-  selectOf("key-level").replaceChildren(...levelOptions());
+  selectOf("key-level").replaceChildren(...levelOptions([...new Set(scene.lanes.flatMap((lane) => lane.levels))]));
   byId("write").onclick = () => ask(find("key-value", HTMLInputElement).value);
   byId("read").onclick = () => ask();
   byId("look").onclick = showCopies;

@@ -1,4 +1,4 @@
-// One card for each keyspace, and in it one row for each node: what its clients were told.
+// One card for each keyspace, and in it one row for each node or region: what its clients were told.
 import { act } from "./api.js";
 import { byId, fill, grouped, html, keyspaceTitle, levelOptions, set, setText } from "./dom.js";
 import { sideOf } from "./symbols.js";
@@ -15,12 +15,22 @@ const marks = Object.entries({ refused: /[rud]/, election: /e/, stale: /[sl]/, s
 /** @type {[Mark, string][]} */
 const failures = [["refused", "refused"], ["unknown", "with an unknown outcome"], ["election", "during an election"], ["down", "while the node was down"]];
 const costsShownMax = 2;
+/** @type {Record<string, string>} */
+const needs = {
+  one: "one replica",
+  local_majority: "more than half of the replicas in the client's region",
+  majority: "more than half of the replicas",
+  each_majority: "more than half of the replicas in every region",
+  all: "every replica",
+};
 
 /** @param {import("./types.js").Lane} lane */
 function promiseOf({ mode, merge, read, write }) {
   if (mode === "cp" && read === "one") return `reads at ONE may be stale${write === "one" ? ", writes still need a majority" : ""}`;
   if (mode === "cp") return write === "one" ? "writes at ONE still need a majority" : "stays consistent, may refuse";
-  const promise = read === "one" && write === "one" ? "stays available, may be stale" : "these levels need other nodes";
+  const isLocal = scene.regions.length > 0 && [read, write].every((it) => it === "one" || it === "local_majority");
+  const promise = read === "one" && write === "one" ? "stays available, may be stale"
+    : isLocal ? "stays local, may be stale" : "these levels need other nodes";
   return merge === "lww" ? promise : `merge: ${merge} · ${promise}`;
 }
 
@@ -41,7 +51,7 @@ const inWords = (counts) => counts.filter(([count]) => count > 0).map(([count, w
 /**
  * All failed requests make one figure, so that an outage reads the same in every keyspace. A node
  * that has only waited for a new leader must not read like one that is cut off.
- * @param {import("./types.js").Row} row
+ * @param {{totals: import("./types.js").Totals, waiting: number}} row
  */
 function costsOf({ totals, waiting }) {
   const unserved = failures.reduce((sum, [mark]) => sum + totals[mark], 0);
@@ -68,10 +78,9 @@ function barsOf(cells) {
  * @param {number} lane
  * @param {number} index
  */
-function makeRow(lane, index) {
+function makeStrip(lane, index) {
   const { keyspace } = scene.lanes[lane];
   const { node } = scene.lanes[lane].rows[index];
-  const name = html("span", { "aria-hidden": "true" }, node);
   const strip = html("div", { class: "strip" });
   strip.onclick = (event) => {
     const box = strip.getBoundingClientRect();
@@ -79,20 +88,43 @@ function makeRow(lane, index) {
     const cell = Math.floor(((event.clientX - box.left) / box.width) * seconds);
     askWhy({ keyspace, node, second: first + cell });
   };
-  const summary = html("button", { id: `row-${keyspace}-${node}` });
-  summary.onclick = () => askWhy({ keyspace, node });
   painters.push(() => {
-    const row = scene.lanes[lane].rows[index];
-    const { cells, totals } = row;
+    const { cells } = scene.lanes[lane].rows[index];
+    fill(strip, [cells, Math.min(scene.second, secondsMax)], () => barsOf(cells));
+  });
+  return strip;
+}
+
+/** @param {import("./types.js").Row[]} rows */
+function sumOf(rows) {
+  const totals = { ...rows[0].totals };
+  for (const mark of /** @type {Mark[]} */ (Object.keys(totals))) totals[mark] = rows.reduce((sum, it) => sum + it.totals[mark], 0);
+  return { totals, waiting: rows.reduce((sum, it) => sum + it.waiting, 0) };
+}
+
+/**
+ * Each node has a strip. The nodes of a region share their name and their counts.
+ * @param {number} lane
+ * @param {{name: string, nodes: string[]}} group
+ */
+function makeRow(lane, group) {
+  const { keyspace } = scene.lanes[lane];
+  const indexes = group.nodes.map((node) => scene.lanes[lane].rows.findIndex((it) => it.node === node));
+  const rows = () => indexes.map((index) => scene.lanes[lane].rows[index]);
+  const name = html("span", { "aria-hidden": "true" }, group.name);
+  const summary = html("button", { id: `row-${keyspace}-${group.name}` });
+  summary.onclick = () => askWhy({ keyspace, node: rows().sort((a, b) => costsOf(b).length - costsOf(a).length)[0].node });
+  painters.push(() => {
+    const row = sumOf(rows());
+    const { totals } = row;
     const counts = costsOf(row);
     const causes = inWords(failures.map(([mark, words]) => [totals[mark], words])).join(", ");
     const all = (counts.join(", ") || `${grouped(totals.answered)} served`) + (causes && ` (unserved: ${causes})`);
-    set(name, { class: `name ${sideOf(scene, node)}` });
-    fill(strip, [cells, Math.min(scene.second, secondsMax)], () => barsOf(cells));
-    set(summary, { class: counts.length > 0 ? "costly" : "", title: all, "aria-label": `${keyspace} at ${node}: ${all}. Why?` });
+    set(name, { class: `name ${group.nodes.some((node) => sideOf(scene, node) === "majority") ? "majority" : "minority"}` });
+    set(summary, { class: counts.length > 0 ? "costly" : "", title: all, "aria-label": `${keyspace} at ${group.name}: ${all}. Why?` });
     setText(summary, counts.slice(0, costsShownMax).join(", ") || all);
   });
-  return [name, strip, summary];
+  return [name, html("div", { class: "stack" }, ...indexes.map((index) => makeStrip(lane, index))), summary];
 }
 
 /**
@@ -101,13 +133,12 @@ function makeRow(lane, index) {
  */
 function makeLevel(lane, verb) {
   const { keyspace } = scene.lanes[lane];
-  const select = html("select", { "aria-label": `${verb}s of ${keyspace}` }, ...levelOptions());
+  const select = html("select", { "aria-label": `${verb}s of ${keyspace}` }, ...levelOptions(scene.lanes[lane].levels));
   select.onchange = () => {
     const level = select.value;
-    const needs = { one: "one replica", majority: "more than half of the replicas", all: "every replica" }[level];
     const isTooWeak = scene.lanes[lane].mode === "cp" && verb === "write" && level === "one";
     act("settings", { keyspace, [verb]: level }, isTooWeak ? `A write to ${keyspace} still needs a majority: CP has no weaker write.`
-                                                           : `Each ${verb} of ${keyspace} now needs ${needs}.`);
+                                                           : `Each ${verb} of ${keyspace} now needs ${needs[level]}.`);
   };
   let known = "";
   painters.push(() => {
@@ -140,6 +171,7 @@ function makeAxis() {
 /** @param {number} lane */
 function makeLane(lane) {
   const { keyspace, mode, rows } = scene.lanes[lane];
+  const groups = scene.regions.length > 0 ? scene.regions : rows.map(({ node }) => ({ name: node, nodes: [node] }));
   const promise = html("span");
   const service = html("p", { id: `service-${keyspace}` });
   painters.push(() => {
@@ -148,7 +180,7 @@ function makeLane(lane) {
   });
   return html("div", { class: `card lane ${mode}` },
     html("div", { class: "row head" }, keyspaceTitle("h2", { mode, keyspace }, promise), makeLevel(lane, "read"), makeLevel(lane, "write")),
-    service, html("div", { class: "strips" }, ...rows.flatMap((_, index) => makeRow(lane, index)), makeAxis()));
+    service, html("div", { class: "strips" }, ...groups.flatMap((group) => makeRow(lane, group)), makeAxis()));
 }
 
 function showLamp() {

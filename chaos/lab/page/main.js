@@ -14,6 +14,7 @@ import { setUpMap, showMap } from "./map.js";
 import { showMessages } from "./messages.js";
 import { showNode } from "./node.js";
 import { showRaft } from "./raft.js";
+import { showRegions } from "./regions.js";
 import { setUpTime, showTime } from "./timeline.js";
 import { showView } from "./views.js";
 import { showWhy } from "./why.js";
@@ -24,7 +25,7 @@ const engineWords = {
   wasm: "the real code, simulated in WebAssembly",
 };
 
-let builtFor = ""; // the nodes and keyspaces, which a lesson or a link can change
+let builtFor = ""; // the nodes, regions and keyspaces, which a lesson or a link can change
 
 /**
  * @param {import("./types.js").Scene} scene
@@ -35,14 +36,15 @@ function show(scene, hasJumped = false) {
   if (sim) showTime(sim);
   if (sim && sim.target > sim.now && !sim.is_over) return;
   if (builtFor === "" && sim?.trails.length) showView("follow");
-  const cluster = JSON.stringify([scene.nodes.map((it) => it.name), scene.lanes.map((it) => [it.keyspace, it.mode])]);
+  const cluster = JSON.stringify([scene.nodes.map((it) => it.name), scene.regions, scene.lanes.map((it) => [it.keyspace, it.mode, it.levels])]);
   if (builtFor !== cluster) {
     builtFor = cluster;
     for (const setUp of [setUpControls, setUpKeys, setUpMap, setUpLanes]) setUp(scene);
+    document.body.classList.toggle("with-regions", scene.regions.length > 0);
     document.body.classList.add("ready");
   }
   for (const id of /** @type {const} */ (["title", "error", "busy"])) setText(byId(id), scene[id]);
-  for (const part of [showControls, showMap, showLanes, showWhy, showMessages, showFollow, showNode, showRaft]) part(scene);
+  for (const part of [showControls, showMap, showRegions, showLanes, showWhy, showMessages, showFollow, showNode, showRaft]) part(scene);
   if (hasJumped) tell("");
   showLesson(scene, hasJumped);
   if (!sim) return;

@@ -1,8 +1,10 @@
 // The map of nodes and links. Its elements stay while their looks change, so that the focus stays.
 import { act, splitOff, strike, tell } from "./api.js";
+import { nearestCopy, nodeScale, placesIn, world } from "./atlas.js";
 import { byId, counted, fill, find, reducedMotion, set, setText, svg } from "./dom.js";
 import { between, centre, isInside, labelOffset, pathOf, placesOf } from "./geometry.js";
 import { openNode } from "./node.js";
+import { makeWorld } from "./regions.js";
 import { circle, crown, makeLegend, sideOf, square, timerRing } from "./symbols.js";
 
 /** @typedef {import("./types.js").Scene} Scene */
@@ -13,6 +15,7 @@ const dragLengthMin = 8;
 const lassoPointsMax = 2000;
 
 const map = find("map", SVGSVGElement);
+const ringBox = map.getAttribute("viewBox") ?? "";
 const lasso = find("lasso", SVGPathElement);
 /** @type {Map<string, Point>} */
 const places = new Map();
@@ -26,7 +29,14 @@ let isDrag = false;
 let isMoving = false;
 
 /** @param {string} node */
-export const placeOf = (node) => places.get(node) ?? centre;
+const placeOf = (node) => places.get(node) ?? centre;
+const hasRegions = () => scene.regions.length > 0;
+export const scaleOfNodes = () => (hasRegions() ? nodeScale : 1);
+/**
+ * The ends of a message's way. On the world map, the second may lie beyond the edge.
+ * @type {(from: string, to: string) => Point[]}
+ */
+export const wayOf = (from, to) => [placeOf(from), hasRegions() ? nearestCopy(placeOf(from), placeOf(to)) : placeOf(to)];
 
 /**
  * @param {string} from
@@ -115,7 +125,7 @@ function makeNode(index) {
     const notes = notesOf(scene.nodes[index]);
     const side = sideOf(scene, name);
     const { x, y } = placeOf(name);
-    set(place, { transform: `translate(${x} ${y})` });
+    set(place, { transform: `translate(${x} ${y})${hasRegions() ? ` scale(${nodeScale})` : ""}` });
     set(group, { class: `node ${role}`, "aria-label": [name, role, ...notes, side === "minority" ? "in a minority" : ""].filter(Boolean).join(", ") });
     set(shape, { class: notes[0] === "down" || notes[0] === "paused" ? "stopped" : side, d: side === "majority" ? circle : square });
     const left = Math.min(1, (voterOf(name)?.timer ?? 0) / (scene.sim?.raft?.timer_max ?? 1));
@@ -132,7 +142,7 @@ function makeNode(index) {
 function paint() {
   const jumps = reducedMotion.matches || document.hidden;
   let isThere = true;
-  for (const [node, wanted] of placesOf(scene.sides)) {
+  for (const [node, wanted] of hasRegions() ? placesIn(scene.regions) : placesOf(scene.sides)) {
     const now = places.get(node) ?? wanted;
     const isNear = jumps || Math.hypot(now.x - wanted.x, now.y - wanted.y) < 1;
     places.set(node, isNear ? wanted : between(now, wanted, 0.2));
@@ -184,7 +194,10 @@ export function setUpMap(first) {
   places.clear();
   openNode("");
   const names = scene.nodes.map((node) => node.name);
-  const links = names.flatMap((a, i) => names.slice(i + 1).map((b) => makeLink(a, b)));
+  const groups = hasRegions() ? scene.regions.map((it) => it.nodes) : [names];
+  const links = groups.flatMap((group) => group.flatMap((a, i) => group.slice(i + 1).map((b) => makeLink(a, b))));
+  set(map, { viewBox: hasRegions() ? `0 0 ${world.width} ${world.height}` : ringBox });
+  find("world", SVGGElement).replaceChildren(...makeWorld(scene, pressable));
   find("graph", SVGGElement).replaceChildren(...links, ...names.map((_, i) => makeNode(i)));
   byId("node-legend").replaceChildren(...makeLegend());
 }

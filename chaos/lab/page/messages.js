@@ -6,6 +6,7 @@ import { heldMessage } from "./flights.js";
 
 const listedMax = 12;
 const instruction = "Draw a loop around nodes to split them off. Click a link to cut it, or a node to look inside.";
+const worldInstruction = "Each cable shows its round trip. Click a cable or the name of a region to cut it, and again to heal it.";
 const pausedInstruction = "Time is paused. Press Play or “Next message” to go on.";
 const readingMs = 2000;
 const eventMicroseconds = 5e6; // how long a Raft event stays in the caption
@@ -47,10 +48,10 @@ function captionedEvent({ raft, now }) {
 }
 
 /** @param {import("./types.js").Scene} scene */
-export function showMessages({ sim }) {
+export function showMessages({ sim, regions }) {
   const said = sim && (captionedMessage(sim) ?? captionedEvent(sim));
   setText(set(byId("caption"), { class: said ? `said ${said.dropped ? "dropped" : said.mode}` : "", "data-kind": said?.kind ?? "" }),
-          said?.words ?? (sim && !isRunning && !sim.is_over ? pausedInstruction : instruction));
+          said?.words ?? (sim && !isRunning && !sim.is_over ? pausedInstruction : regions.length > 0 ? worldInstruction : instruction));
   if (!sim) return;
   hideLoadAtFirstAction(sim);
   const isTooFastToRead = isRunning && loadBox.checked && currentSpeed() >= 0.1;

@@ -8,6 +8,7 @@ const keySeconds = new Map([["ArrowLeft", -1], ["ArrowDown", -1], ["ArrowRight",
 
 const moment = inputOf("moment");
 let isHeld = false;
+let hasRegions = false;
 
 /** @param {import("./types.js").Simulated} sim */
 function showLine({ now, end, target, actions }) {
@@ -48,6 +49,7 @@ export function showTime(sim) {
   setText(byId("digest"), `Seed ${sim.seed}, digest of the history ${sim.digest}.`);
   fill(byId("actions"), sim.actions, () => sim.actions.map(({ at, words }) =>
     html("li", {}, set(button(`${inSeconds(at, 1)}: ${words}`, () => seek(at)), { class: "plain" }))));
+  hasRegions = "regions" in sim.link;
   showLine(sim);
   showBranches(sim);
 }
@@ -56,7 +58,7 @@ export function setUpTime() {
   byId("run").onclick = () => (isRunning ? pause() : run());
   byId("step").onclick = step;
   byId("new-seed").onclick = () => {
-    openScenario({ seed: 1 + Math.floor(Math.random() * 1e6) });
+    openScenario({ seed: 1 + Math.floor(Math.random() * 1e6), regions: hasRegions });
     run(1);
   };
   moment.oninput = () => seek(moment.valueAsNumber);

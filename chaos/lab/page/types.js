@@ -13,12 +13,18 @@
  * @typedef {{node: string, cells: string[], waiting: number, totals: Totals}} Row
  */
 /**
+ * `round_trips` has the milliseconds to each region of the scene.
+ * @typedef {{name: string, nodes: string[], round_trips: number[]}} Region
+ */
+/**
  * @typedef {object} Lane
  * @property {string} keyspace
  * @property {"cp" | "ap"} mode
  * @property {string} merge
  * @property {string} read
  * @property {string} write
+ * @property {string[]} levels that it offers
+ * @property {{read: number | null, write: number | null}[]} medians in milliseconds, for each region
  * @property {Row[]} rows
  * @property {Totals} totals
  * @property {string} service what its clients get, in a sentence
@@ -32,6 +38,8 @@
  * @property {string} error
  * @property {Node[]} nodes with their roles in the first lane's keyspace
  * @property {string[][]} sides
+ * @property {Region[]} regions
+ * @property {boolean} [has_file] a file defines the simulated cluster
  * @property {Trouble[]} troubles
  * @property {Lane[]} lanes
  * @property {{from: number, to: number, words: string}[]} bands

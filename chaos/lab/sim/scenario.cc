@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "chaos/lab/regions.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
@@ -34,6 +35,9 @@ Result<Link> read_link(const Body& body, const Scenario& defaults) {
   Link link{.scenario = defaults};
   Scenario& scenario = link.scenario;
   if (body.has("seed")) scenario.seed = static_cast<std::uint32_t>(TRY(body.number("seed", 0, UINT32_MAX)));
+  if (body.has("regions") || body.has("nodes")) scenario.has_regions = body.flag("regions");
+  if (scenario.has_regions != defaults.has_regions)
+    scenario.nodes = scenario.has_regions ? world_nodes : Scenario().nodes;
   if (body.has("nodes")) scenario.nodes = static_cast<std::uint32_t>(TRY(body.number("nodes", 3, 9)));
   if (body.has("lesson")) scenario.lesson = TRY(body.text("lesson"));
   if (body.has("digest")) link.digest = TRY(body.text("digest"));
@@ -58,9 +62,9 @@ std::string to_json(const Link& link) {
   for (const auto& [at, call, body] : scenario.actions)
     actions += fmt::format(R"({}{{"at":{},{}:{}}})", actions.empty() ? "" : ",", microseconds_of(at), json_string(call),
                            body.dump());
-  return fmt::format(R"({{"seed":{},"nodes":{},"lesson":{},"at":{},"digest":{},"actions":[{}]}})", scenario.seed,
-                     scenario.nodes, json_string(scenario.lesson), microseconds_of(link.at), json_string(link.digest),
-                     actions);
+  return fmt::format(R"({{"seed":{},"nodes":{},{}"lesson":{},"at":{},"digest":{},"actions":[{}]}})", scenario.seed,
+                     scenario.nodes, scenario.has_regions ? R"("regions":true,)" : "", json_string(scenario.lesson),
+                     microseconds_of(link.at), json_string(link.digest), actions);
 }
 
 std::string in_words(const Scenario::Action& action) {

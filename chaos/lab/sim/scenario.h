@@ -19,7 +19,8 @@ struct Scenario {
   };
   std::uint32_t seed = 1;
   std::uint32_t nodes = 5;
-  std::string lesson{};  // gives the cluster, and is played from time 0; empty: none
+  bool has_regions = false;  // those of lab_world()
+  std::string lesson{};      // gives the cluster, and is played from time 0; empty: none
   std::vector<Action> actions{};
 };
 
@@ -29,7 +30,7 @@ struct Link {
   std::string digest{};  // of the history at that moment; empty: not known
 };
 
-// What the link leaves out is taken from `defaults`.
+// What the link leaves out is taken from `defaults`. But "nodes" alone means no regions.
 Result<Link> read_link(const Body& body, const Scenario& defaults);
 bool fits_into_link(const Scenario& scenario);
 std::string to_json(const Link& link);

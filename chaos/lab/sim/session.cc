@@ -2,10 +2,8 @@
 
 #include <sstream>
 
-#include <fmt/format.h>
-
-#include "chaos/experiment/file.h"
 #include "chaos/lab/course/lessons.h"
+#include "chaos/lab/regions.h"
 #include "chaos/lab/sim/playback_json.h"
 
 namespace rift::chaos::lab {
@@ -31,7 +29,8 @@ class Session::Impl {
     if (name == "advance" || name == "step" || name == "seek" || name == "open") return move_in_time(name, body);
     if (const auto answer = playback_->simulation().inspect(name, body)) return *answer;
     if (name == "start-again" || name == "play") {
-      Link link{.scenario = {.seed = playback_->scenario().seed, .nodes = playback_->scenario().nodes}};
+      const Scenario& last = playback_->scenario();
+      Link link{.scenario = {.seed = last.seed, .nodes = last.nodes, .has_regions = last.has_regions}};
       if (name == "play") link.scenario.lesson = TRY(body.text("name"));
       TRY(open(link));
       return done_json({});
@@ -64,7 +63,9 @@ class Session::Impl {
 
  private:
   Scenario fresh() const {
-    return {.seed = options_.file ? static_cast<std::uint32_t>(options_.file->seed) : 1, .nodes = options_.nodes};
+    return {.seed = options_.file ? static_cast<std::uint32_t>(options_.file->seed) : 1,
+            .nodes = options_.nodes,
+            .has_regions = options_.has_regions};
   }
   Link whole() const { return {.scenario = playback_->scenario(), .at = playback_->end()}; }
 
@@ -85,7 +86,7 @@ class Session::Impl {
     } else {
       name == "step" ? playback_->step(shown) : playback_->advance(by);
     }
-    return to_json(*playback_, shown, branches_);
+    return to_json(*playback_, shown, branches_).insert(1, options_.file ? R"("has_file":true,)" : "");
   }
 
   Result<void> open_link(const Body& body) {
@@ -106,7 +107,8 @@ class Session::Impl {
       wanted.settings = settings_at(wanted.file, {});
       return wanted;
     } else {
-      wanted.file = TRY(experiment::parse_experiment(fmt::format("nodes = {}", scenario.nodes), "the lab"));
+      wanted.file =
+          TRY(default_cluster(scenario.nodes, scenario.has_regions ? lab_world(scenario.nodes) : fault::Geography()));
     }
     wanted.settings = load::default_traffic(wanted.file.keyspaces);
     return wanted;
@@ -140,7 +142,7 @@ class Session::Impl {
 
 Result<void> Session::Options::validate() const {
   if (!file) return {};
-  std::string why = why_not_playable(*file, file->founders(), file->keyspaces);
+  std::string why = why_not_playable(*file, file->founders(), file->keyspaces, file->geography);
   for (const experiment::Step& step : file->steps) {
     if (why.empty()) why = run::SimSystem(0).why_not(step);
   }

@@ -15,6 +15,7 @@ class Session {
  public:
   struct Options {
     std::uint32_t nodes = 5;
+    bool has_regions = false;
     // Gives the cluster and the load, and becomes the first lesson. Without it: bank and carts.
     std::optional<experiment::Experiment> file{};
     Result<void> validate() const;

@@ -10,7 +10,7 @@ SimInjector::SimInjector(run::SimSystem& system, Journal& journal, std::function
     : system_(system),
       journal_(journal),
       next_instant_(std::move(next_instant)),
-      situation_{.nodes = system.members()} {}
+      situation_{.nodes = system.members(), .geography = system.cluster().network().geography()} {}
 
 // Both directions of a link are one trouble. It replaces an earlier one of its kind.
 template <class Kind>

@@ -26,7 +26,7 @@ std::vector<topology::KeyspaceSpec> cp_first(std::vector<topology::KeyspaceSpec>
 
 // The cluster is made from the file that the journal writes, so `rift chaos run` makes the same.
 Result<std::unique_ptr<Simulation>> Simulation::create(const Options& options) {
-  Situation whole;
+  Situation whole{.geography = options.file.geography};
   for (std::uint32_t n = 1; n <= options.file.founders(); ++n) whole.nodes.push_back(NodeId(n));
   Journal journal;
   journal.note(whole, Time());
@@ -220,6 +220,7 @@ Result<std::string> Simulation::use_key(const Body& body) {
   TRY(check_is_up(request.node));
   if (!operator_.desk().settings.levels.contains(request.keyspace))
     return fail(Code::unknown_keyspace, "there is no such keyspace");
+  TRY(operator_.check_level(request.keyspace, request.level));
   std::string told;
   send(request, [&](const Response& response) { told = response_in_words(request, response); });
   while (told.empty()) run_until(next_event());

@@ -36,6 +36,8 @@ Result<NodeId> SplitVote::healthy_leader(const std::map<NodeId, NodeStatus>& sta
 Result<void> SplitVote::begin(const std::map<NodeId, NodeStatus>& statuses) {
   if (group_.voters().size() < split_voters_min)
     return fail(Code::invalid, "a split vote needs five replicas: with fewer, the pre-vote leaves only one candidate");
+  if (!injector_.situation().geography.empty())
+    return fail(Code::invalid, "a split vote needs links of equal speed; use a cluster without regions");
   const NodeId leader = TRY(healthy_leader(statuses));
   TRY(injector_.begin(fault::Kill{{leader}}));
   followers_ = group_.voters();

@@ -8,6 +8,7 @@
 
 #include "admin/bootstrap.h"
 #include "chaos/experiment/built_in.h"
+#include "chaos/lab/regions.h"
 #include "chaos/lab_host/lab.h"
 #include "chaos/lab_host/sim_site.h"
 #include "chaos/live/local_cluster.h"
@@ -42,7 +43,8 @@ void announce_lab(const Context& context, const std::string& url, const std::str
 Result<void> show_simulated(const Context& context, const chaos::lab::LabOptions& options, const LabChoice& choice) {
   if (choice.cluster)
     return rift::fail(Code::invalid, "--on sim cannot use a running cluster; remove --name and --dir");
-  const auto site = TRY(chaos::lab::open_sim_site({.nodes = choice.nodes, .file = options.file}, choice.port));
+  const auto site = TRY(chaos::lab::open_sim_site(
+      {.nodes = choice.nodes, .has_regions = choice.has_regions, .file = options.file}, choice.port));
   announce_lab(context, site.url(), "");
   StopSignal::wait();
   return {};
@@ -58,7 +60,11 @@ Result<void> show(const Context& context, chaos::lab::LabOptions options, const 
   return {};
 }
 
-Result<void> show_own_cluster(const Context& context, const chaos::lab::LabOptions& options, std::uint32_t nodes) {
+Result<void> show_own_cluster(const Context& context, const chaos::lab::LabOptions& options, const LabChoice& choice) {
+  const std::uint32_t nodes = options.file ? options.file->founders() : choice.nodes;
+  const auto geography = options.file         ? options.file->geography
+                         : choice.has_regions ? chaos::lab::lab_world(nodes)
+                                              : chaos::fault::Geography();
   const Scratch scratch = TRY(Scratch::make("lab"));
   tell("starting {} nodes in {}\n", nodes, scratch.path());
   const auto shown = [&]() -> Result<void> {
@@ -67,7 +73,8 @@ Result<void> show_own_cluster(const Context& context, const chaos::lab::LabOptio
                                                             .nodes = nodes,
                                                             .node_faults = true,
                                                             .on_listening = found,
-                                                            .on_down = [] { StopSignal::request(); }}));
+                                                            .on_down = [] { StopSignal::request(); },
+                                                            .geography = geography}));
     return show(context, options, {.dir = scratch.path()});
   }();
   scratch.remove();
@@ -86,7 +93,7 @@ Result<void> lab(const Context& context, const LabChoice& choice) {
   if (!choice.file.empty()) options.file = TRY(chaos::experiment::find_experiment(choice.file));
   if (choice.on == "sim") return show_simulated(context, options, choice);
   if (choice.cluster) return show(context, options, *choice.cluster);
-  return show_own_cluster(context, options, options.file ? options.file->founders() : choice.nodes);
+  return show_own_cluster(context, options, choice);
 }
 
 }  // namespace
@@ -103,7 +110,8 @@ void add_lab(CLI::App& app, Context& context) {
   const auto choice = std::make_shared<LabChoice>();
   const auto cluster = std::make_shared<ClusterChoice>();
   CLI::App* verb = app.add_subcommand("lab", "Inject faults from a browser and watch how cp and ap respond");
-  verb->footer("Starts a temporary cluster and prints the URL to open.\nExample:  rift lab   |   rift lab --on sim");
+  verb->footer(
+      "Starts a temporary cluster and prints the URL to open.\nExample:  rift lab   |   rift lab --on sim --regions");
   CLI::Option* file = verb->add_option(
       "file", choice->file, "Experiment file that defines the nodes, the keyspaces and the lab's first guided lesson");
   verb->add_option("--on", choice->on,
@@ -117,6 +125,8 @@ void add_lab(CLI::App& app, Context& context) {
       ->check(CLI::Range(3, 9))
       ->capture_default_str()
       ->excludes(file, name, dir);
+  verb->add_flag("--regions", choice->has_regions, "Spread the nodes (default: 9) over Virginia, Frankfurt and Sydney")
+      ->excludes(file, name, dir);
   verb->add_option("--port", choice->port, "Port of the page on 127.0.0.1 (default: a free one)");
   refuse_empty(
       verb->add_option("--out", choice->out, "Directory for saved experiments and their report")->capture_default_str(),
@@ -127,7 +137,8 @@ void add_lab(CLI::App& app, Context& context) {
   });
   refuse_empty(dir, "a temporary cluster");
   add_format(*verb, context);
-  verb->callback([&context, choice, cluster, name, dir] {
+  verb->callback([&context, choice, cluster, name, dir, verb] {
+    if (choice->has_regions && verb->count("--nodes") == 0) choice->nodes = chaos::lab::world_nodes;
     if (name->count() + dir->count() > 0) choice->cluster = *cluster;
     StopSignal::block();
     context.exit = run_lab(context, *choice);

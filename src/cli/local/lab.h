@@ -15,6 +15,7 @@ struct LabChoice {
   std::string out = "rift-lab";
   std::uint16_t port = 0;
   std::string on = "processes";  // or "sim"
+  bool has_regions = false;      // of a throw-away cluster without a file
 };
 Exit run_lab(const Context& context, const LabChoice& choice);
 

@@ -106,11 +106,24 @@ std::map<std::string, Claims> claims_by_lesson() {
            {"quick responses, some of them stale",
             {""},
             {"", some, some},
-            {"bank at n5 took 6..\\.. ms", "carts at n5 took .\\.. ms", "carts" + stale}}}};
+            {"bank at n5 took 6..\\.. ms", "carts at n5 took .\\.. ms", "carts" + stale}}},
+          {"lesson-sydney",
+           {"about 290 ms",
+            {""},
+            {"", some, maybe},
+            {"bank took (9|10). ms in virginia, 1[89]. ms in frankfurt and (29|30). ms in sydney",
+             "carts took 1?. ms in virginia, 1?. ms in frankfurt and 1?. ms in sydney", "carts" + stale}}},
+          {"lesson-ocean-cable",
+           {"only in Frankfurt",
+            {"n7 n8 n9"},
+            {"n1 n2 n3 n7 n8 n9", none, maybe},
+            {"carts" + except("writes at virginia and sydney") + " at frankfurt", "carts" + everywhere("reads"),
+             "carts had 0 stale"}}}};
 }
 
 struct Played {
   json scene;              // at the end
+  json lanes;              // once their counts no longer grow
   std::string down;        // the last node that was killed
   std::string experiment;  // as the page downloads it
 };
@@ -126,6 +139,12 @@ Played play(const experiment::Experiment& lesson, int seed) {
     for (const json& trouble : played.scene.at("troubles")) {
       if (trouble.at("kind") == "kill") played.down = trouble.at("nodes").at(0);
     }
+  }
+  played.lanes = played.scene.at("lanes");
+  // Between regions, reads are stale and writes are lost for as long as the load runs.
+  if (!lesson.geography.empty()) {
+    call("settings", {{"rate", 0}});
+    for (int i = 0; i < 2; ++i) played.lanes = call("advance", {{"by", 2'000'000}}).at("lanes");
   }
   played.experiment = call("experiment", json::object()).at("text");
   return played;
@@ -157,7 +176,8 @@ std::vector<std::string> contradictions(const std::string& answer, const json& l
 }
 
 std::string unserved_in(const json& lane) {
-  constexpr int election_requests_max = 50;  // a node gets 20 a second
+  // The nodes share about 100 requests a second.
+  const int election_requests_max = 250 / static_cast<int>(lane.at("rows").size());
   std::string nodes;
   for (const json& row : lane.at("rows")) {
     int unserved = 0;
@@ -201,7 +221,7 @@ void expect_counts_of_report(const Played& played) {
   const auto saved = MUST(experiment::parse_experiment(played.experiment, "saved"));
   run::SimSystem system(saved.seed);
   const auto outcome = MUST(experiment::run_experiment(saved, system, {.seed = saved.seed}));
-  for (const json& lane : played.scene.at("lanes")) {
+  for (const json& lane : played.lanes) {
     const check::Row& row =
         *std::ranges::find(outcome.results.rows, lane.at("keyspace").get<std::string>(), &check::Row::keyspace);
     const std::uint64_t lost = report::find_costs(row, outcome).toll.value().total() + row.measured.counters.lost;
