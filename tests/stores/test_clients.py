@@ -28,7 +28,7 @@ class Cluster:
     def __init__(self, name: str, cleanup: contextlib.ExitStack, **parameters: str) -> None:
         self.name, self.cleanup = name, cleanup
         self.recipe = recipe = tomllib.loads((RECIPES / name / "recipe.toml").read_text())
-        self.levels = [level["name"] for level in recipe["level"]]
+        self.levels = [level["name"] for level in recipe["level"] if not level.get("needs_regions")]
         self.directory = directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
         directory.chmod(0o711)
         user = recipe.get("user") if os.geteuid() == 0 else None
