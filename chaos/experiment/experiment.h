@@ -147,7 +147,7 @@ struct Experiment {
   // These three grow with the longest round trip between the regions.
   Duration default_timeout() const;     // of a request
   Duration failover_allowance() const;  // what the distance adds to a failover
-  Duration grace() const;               // after a fault begins or ends, missing answers do not count
+  Duration grace() const;               // see check::Timeline
   // When the first fault begins and the last one ends. Without faults: the whole run but the calm.
   Duration fault_begins() const;
   Duration fault_ends() const;

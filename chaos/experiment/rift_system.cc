@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "chaos/experiment/end_state.h"
+#include "topology/durability.h"
 
 namespace rift::chaos::experiment {
 namespace {

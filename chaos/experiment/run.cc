@@ -395,7 +395,8 @@ class Driver {
     Outcome outcome;
     outcome.results.seed = options_.seed;
     outcome.why_inconclusive = why_inconclusive();
-    const Time settled_by = now() + settle_limit + experiment_.failover_allowance();  // for all keyspaces
+    // All keyspaces settle at the same time.
+    const Time settled_by = now() + settle_limit + experiment_.failover_allowance();
     for (const auto& spec : experiment_.keyspaces) {
       if (!is_left_to_check(spec)) outcome.results.rows.push_back(judge(spec, outcome.why_inconclusive, settled_by));
     }

@@ -17,7 +17,7 @@ struct LinkCondition {
   Duration jitter{};
   double loss = 0;
   std::uint64_t bytes_per_second = 0;  // 0: no limit
-  Duration baseline{};                 // the part of `delay` that comes from the geography, not from a fault
+  Duration baseline{};                 // the part of `delay` that is distance, not a fault
   friend bool operator==(const LinkCondition&, const LinkCondition&) = default;
 };
 

@@ -1,5 +1,5 @@
 // Where the nodes of a test cluster are: their regions, and the round trips between those. This is
-// the baseline of the network. Faults add to it, and a heal keeps it. Clients are beside their node.
+// the baseline of the network. Faults add to it, and a heal keeps it. Clients are at their node.
 #pragma once
 
 #include <map>

@@ -34,7 +34,7 @@ Result<void> await_preferred_leaders(sim::Cluster& cluster, const experiment::Ex
   const auto is_settled = [&](const auto& spec) { return is_led_by_first_owners(cluster, spec); };
   for (const Time deadline = world.now() + preferred_leaders_limit; world.now() < deadline;) {
     const bool are_settled = std::ranges::all_of(experiment.keyspaces, is_settled);
-    world.run_until(world.now() + std::chrono::seconds(1));  // a new leader must also commit an entry
+    world.run_until(world.now() + std::chrono::seconds(1));  // a new leader must also commit
     if (are_settled) return {};
   }
   return fail(Code::timeout, "the leaders did not move to their preferred nodes");
