@@ -31,8 +31,8 @@ using RegionsByNode = std::map<NodeId, std::string>;
 // Also covers the nodes in `operations` that joined later.
 RegionsByNode regions_by_node(const fault::Geography& geography, std::span<const Operation> operations);
 
-// What is known about an ap keyspace. It must not be sloppy, and no fault may have taken writes that
-// it had acknowledged before a sync.
+// What is known about an ap keyspace. It must not be sloppy, and no fault may have taken writes
+// that it had acknowledged before a sync.
 struct OverlapRules {
   // The levels of operations that name none. If unspecified, those operations are not judged.
   Level read_level = Level::unspecified;
@@ -40,8 +40,8 @@ struct OverlapRules {
   bool merges = false;  // it holds sets, counters or siblings
   // No replica moved or lost data, so ONE overlaps ALL.
   bool are_replicas_fixed = false;
-  // What LOCAL_MAJORITY promises: itself if each region always had two replicas or more, MAJORITY in
-  // a cluster without regions, and otherwise ONE.
+  // What LOCAL_MAJORITY promises: itself if each region always had two replicas or more, MAJORITY
+  // in a cluster without regions, and otherwise ONE.
   Level local_counts_as = Level::one;
   RegionsByNode regions{};
 };
