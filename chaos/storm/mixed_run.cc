@@ -13,6 +13,7 @@
 #include "chaos/storm/loads/backup_load.h"
 #include "chaos/storm/loads/merge_load.h"
 #include "chaos/storm/loads/redis_load.h"
+#include "chaos/storm/run_end.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -22,9 +23,6 @@ using std::chrono::seconds;
 
 constexpr Duration mixed_calm_time = seconds(1);
 constexpr Duration mixed_drain_time = seconds(4);
-// Clocks that the storm has set ahead leave stamps for which the purge has to wait.
-constexpr Duration rest_time = seconds(60);
-constexpr Duration mixed_look_again = milliseconds(200);
 constexpr Duration backup_period = milliseconds(100);
 
 sim::Cluster::Options draw_cluster(Rng& random, const RunOptions& options) {
@@ -66,23 +64,6 @@ load::LoadOptions draw_carts(sim::Cluster& cluster, bool is_atomic, Duration len
   load.period = milliseconds(60);
   load.length = length;
   return load;
-}
-
-// Returns why the cluster has not come to rest in time, or an empty text.
-std::string await_rest(sim::Cluster& cluster, Mover& mover, MergeLoad& merges,
-                       const std::vector<std::string>& keyspaces) {
-  const Time end = cluster.world().now() + rest_time;
-  while (true) {
-    mover.mend_last_copies();
-    std::string why = mover.unfinished();
-    for (auto name = keyspaces.begin(); why.empty() && name != keyspaces.end(); ++name) {
-      why = run::find_disagreement(cluster, *name);
-      if (!why.empty()) why = fmt::format("{}: {}", *name, why);
-    }
-    if (why.empty()) why = merges.find_refusal();
-    if (why.empty() || cluster.world().now() >= end) return why;
-    cluster.world().run_for(mixed_look_again);
-  }
 }
 
 void judge_atomic(const check::History& history, std::vector<std::string>& failures) {
@@ -148,8 +129,7 @@ RunResult run_mixed(const RunOptions& options) {
   run::run_load(world, *carts, start, end + mixed_calm_time);
   if (!cluster.wait([&] { return carts->open_count() + merges.open_count() == 0; }, mixed_drain_time))
     result.failures.push_back("operations got no response long after their deadline");
-  if (const std::string why = await_rest(cluster, mover, merges, keyspaces); !why.empty())
-    result.failures.push_back("the cluster has not settled long after the network healed: " + why);
+  await_rest(cluster, mover, &merges, keyspaces, result.failures);
   backups.judge(result.failures);
   redis.judge(result.failures);
   merges.judge(mover.harmed(), result.failures);
@@ -157,14 +137,9 @@ RunResult run_mixed(const RunOptions& options) {
   if (is_atomic) judge_atomic(recorder.history(), result.failures);
   run::judge_steps(cluster, result.failures);
 
-  result.trace_hash = world.trace_hash();
-  result.events = world.events();
-  result.simulated = world.now().time_since_epoch();
-  result.operations = recorder.history().operations.size() + merges.done_count();
-  result.faults = storm.counts();
-  result.faults.insert(mover.counts().begin(), mover.counts().end());
-  result.marks = world.recorder().marks();
-  result.history = recorder.history();
+  result.operations = merges.done_count();
+  result.faults = mover.counts();
+  sum_up(world, storm, recorder.history(), result);
   return result;
 }
 

@@ -20,6 +20,7 @@
 #include "chaos/storm/loads/sim_watcher.h"
 #include "chaos/storm/loads/trials.h"
 #include "chaos/storm/mixed_run.h"
+#include "chaos/storm/regional_run.h"
 #include "chaos/storm/rolling_run.h"
 
 namespace rift::chaos::storm {
@@ -250,6 +251,7 @@ bool have_caught_up(const std::vector<std::unique_ptr<SimWatcher>>& watching, co
 RunResult run_seed(const RunOptions& options) {
   if (options.extra == Extra::mixed) return run_mixed(options);
   if (options.extra == Extra::rolling) return run_rolling(options);
+  if (options.extra == Extra::regions) return run_regional(options);
   RunResult result;
   result.seed = options.seed;
   const AssertNote note(fmt::format("seed {}", options.seed));

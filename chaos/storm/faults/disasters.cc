@@ -43,6 +43,7 @@ bool Storm::strike_extra() {
     case Extra::open_questions:
     case Extra::mixed:
     case Extra::rolling:
+    case Extra::regions:
       return true;  // not faults: run_seed() starts their load or trial
   }
   return false;

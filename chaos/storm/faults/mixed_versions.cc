@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "kv/bulk.h"
+#include "topology/regions.h"
 #include "wire/ap_messages.h"
 #include "wire/frame.h"
 #include "wire/node_messages.h"
@@ -26,6 +27,8 @@ std::optional<Feature> feature_in(const wire::NodeMessage& message) {
     if (ack->reached != WallTime() || ack->settled || ack->full) return Feature::ping_times;
   }
   const auto* forward = std::get_if<wire::Forward>(&message);
+  if (forward != nullptr && (is_regional(forward->request.level) || forward->request.max_staleness != Duration()))
+    return Feature::regions;
   if (forward != nullptr && needs_bulk_protocol(forward->request)) return Feature::bulk;
   return is_one_of<wire::Publication>(message) ? std::optional(Feature::redis) : std::nullopt;
 }
@@ -41,6 +44,7 @@ std::optional<Feature> feature_in(const wire::FramePart& part) {
 }
 
 std::optional<Feature> feature_in(const topology::Catalog& map) {
+  if (topology::names_regions(map)) return Feature::regions;
   for (const auto& [name, keyspace] : map.keyspaces) {
     if (std::ranges::any_of(keyspace.partitions, &topology::Partition::is_move_queued)) return Feature::queued_moves;
   }

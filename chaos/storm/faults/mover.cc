@@ -7,6 +7,7 @@
 #include "base/node_list.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
+#include "topology/regions.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 
@@ -16,8 +17,7 @@ namespace {
 using std::chrono::milliseconds;
 using Moves = topology::KeyspaceAlteration::Moves;
 
-constexpr std::uint32_t copies_max = 4;  // so that one of five members can always leave
-constexpr std::size_t nodes_max = 7;
+constexpr std::size_t spare_nodes_max = 3;  // beyond the highest number of copies
 constexpr Duration move_look_again = milliseconds(100);
 
 }  // namespace
@@ -27,7 +27,10 @@ Mover::Mover(sim::Cluster& cluster, std::vector<std::string> keyspaces, std::fun
       keyspaces_(std::move(keyspaces)),
       on_down_(std::move(down)),
       administrator_(cluster, [this] { return members(); }),
-      copies_min_(random().chance(0.6) ? 3 : 1) {}
+      copies_min_(random().chance(0.6) ? 3 : 1),
+      copies_max_(static_cast<std::uint32_t>(cluster.nodes().size() - 1)) {
+  if (keeps_two_per_region()) copies_min_ = static_cast<std::uint32_t>(2 * regions().size());
+}
 
 std::vector<NodeId> Mover::members() {
   const auto map = cluster_.catalog();
@@ -53,8 +56,9 @@ void Mover::next() {
 }
 
 void Mover::act() {
+  if (!regions().empty() && random().chance(0.3)) return act_on_regions();
   const std::uint64_t dice = random().below(12);
-  if (dice < 3) return alter(static_cast<std::uint32_t>(random().between(copies_min_, copies_max)), Moves::none);
+  if (dice < 3) return alter(draw_copies(), Moves::none);
   if (dice < 4) return alter(0, Moves::rebalance);
   if (dice < 5) return alter(0, Moves::abort);
   if (dice < 6) return add_member();
@@ -72,8 +76,39 @@ void Mover::alter(std::uint32_t copies, Moves moves) {
       });
 }
 
+void Mover::act_on_regions() {
+  const std::string region = regions()[random().below(regions().size())].name;
+  const std::uint64_t dice = random().below(may_harm() ? 2 : 3);  // a new disk has its first region
+  if (dice == 0) {
+    note("region_cut");
+    std::vector<std::vector<NodeId>> sides(2);
+    for (const NodeId id : cluster_.ids()) sides[cluster_.network().geography().region_of(id) == region].push_back(id);
+    cluster_.split(sides);
+    cluster_.world().after(milliseconds(random().between(500, 3500)), [this] { cluster_.heal(); });
+  } else if (dice == 1) {
+    const topology::KeyspaceAlteration change{
+        .name = "bank", .read = {}, .write = {}, .copies = random().chance(0.3) ? 5U : 3U, .leader_region = region};
+    administrator_.change(
+        [change](Admin& admin, Admin::Done<topology::Catalog> done) { admin.alter_keyspace(change, std::move(done)); },
+        [this] { note("leader_region_altered"); });
+  } else if (const NodeId id = members()[random().below(members().size())];
+             !is_membership_changing_ && can_region_spare(id)) {
+    is_membership_changing_ = true;
+    administrator_.change_members({.kind = topology::MemberChange::Kind::label, .node = id, .region = region}, [this] {
+      note("relabelled");
+      is_membership_changing_ = false;
+      alter(0, Moves::rebalance);
+    });
+  }
+}
+
+bool Mover::can_region_spare(NodeId id) {
+  const topology::Catalog map = *cluster_.catalog();
+  return topology::by_region(map, members())[topology::region_of(map, id)].size() > (keeps_two_per_region() ? 2U : 1U);
+}
+
 void Mover::add_member() {
-  if (is_membership_changing_ || cluster_.nodes().size() >= nodes_max) return;
+  if (is_membership_changing_ || cluster_.nodes().size() >= copies_max_ + spare_nodes_max) return;
   const NodeId id(cluster_.ids().back().value() + 1);
   cluster_.add_node(id);
   is_membership_changing_ = true;
@@ -87,9 +122,10 @@ void Mover::add_member() {
 
 void Mover::remove_member() {
   const std::vector<NodeId> all = members();
-  if (is_membership_changing_ || all.size() <= copies_max) return;
-  is_membership_changing_ = true;
+  if (is_membership_changing_ || all.size() <= copies_max_) return;
   const NodeId leaver = all[random().below(all.size())];
+  if (!can_region_spare(leaver)) return;
+  is_membership_changing_ = true;
   administrator_.remove(leaver, [this, leaver] { forget_when_free(leaver); });
 }
 

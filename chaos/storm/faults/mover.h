@@ -2,6 +2,8 @@
 // are added and taken away, moves are aborted or redirected, members join and leave, and a node is
 // cut off for longer than tombstones are kept. Once in a run, an owner loses its disk or some of
 // its records rot. The new disk may start cut off, and with a slow clock.
+//
+// With regions, it also cuts them off, relabels nodes, and moves the replicas and leaders of `bank`.
 #pragma once
 
 #include "chaos/sim/administrator.h"
@@ -19,6 +21,9 @@ class Mover {
   // Why the cluster has not come to rest; empty if it has.
   std::string unfinished();
   bool may_harm() const { return copies_min_ >= 3; }
+  // If so, every region has at least two ap replicas at all times.
+  bool keeps_two_per_region() const { return !regions().empty() && regions().front().nodes.size() > 2; }
+  std::uint32_t draw_copies() { return static_cast<std::uint32_t>(random().between(copies_min_, copies_max_)); }
   // Undoes the rot where a replica reports that nobody has a sound copy: it would wait for ever.
   void mend_last_copies();
   const Harmed& harmed() const { return harmed_; }
@@ -28,6 +33,9 @@ class Mover {
   void next();
   void act();
   void alter(std::uint32_t copies, topology::KeyspaceAlteration::Moves moves);
+  void act_on_regions();
+  bool can_region_spare(NodeId id);
+  const std::vector<fault::Region>& regions() const { return cluster_.network().geography().regions; }
   void add_member();
   void remove_member();
   void forget_when_free(NodeId leaver);
@@ -46,7 +54,8 @@ class Mover {
   sim::Administrator administrator_;
   Time end_{};
   bool is_membership_changing_ = false;
-  std::uint32_t copies_min_;  // 3 in a run that will harm a disk
+  std::uint32_t copies_min_;  // at least 3 in a run that will harm a disk
+  std::uint32_t copies_max_;  // so that one of the first members can always leave
   Harmed harmed_;
   std::map<std::string, std::uint64_t> counts_;
 };

@@ -25,7 +25,7 @@ std::vector<NodeId> Storm::members() {
 }
 
 void Storm::change_membership() {
-  if (is_membership_changing_ || options_.extra == Extra::mixed) return;  // there the Mover does
+  if (is_membership_changing_ || has_mover(options_.extra)) return;
   if (!guest_) return add_guest();
   if (random().chance(0.5)) return replace_guest_disk();
   retire_guest();
@@ -51,7 +51,7 @@ void Storm::add_guest() {
 // Some members lose their copies and get them back. They must return without anything that they
 // held before.
 void Storm::shrink_and_grow() {
-  if (is_membership_changing_ || guest_ || options_.extra == Extra::mixed) return;
+  if (is_membership_changing_ || guest_ || has_mover(options_.extra)) return;
   const auto copies = static_cast<std::uint32_t>(random().between(std::uint64_t{1}, std::uint64_t{initial_nodes_ - 1}));
   is_membership_changing_ = true;
   administrator_.set_copies(options_.cp_keyspace, copies, [this] {

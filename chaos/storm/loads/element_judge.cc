@@ -12,7 +12,7 @@ using Read = ElementJudge::Read;
 
 bool is_strong(const Write& write) {
   const Level asked = write.receipt.asked;
-  return write.outcome == Outcome::done && (asked == Level::majority || asked == Level::all);
+  return write.outcome == Outcome::done && !is_weaker(asked, Level::majority);
 }
 
 bool must_be_met(const Write& write, const Read& read, const Harmed& harmed) {

@@ -80,7 +80,9 @@ std::string MergeLoad::any_key(const Keyspace& keyspace) {
 
 caller::Operation MergeLoad::operation(const Keyspace& keyspace, Verb verb, const std::string& key) {
   constexpr Level levels[] = {Level::one, Level::one, Level::majority, Level::majority, Level::all, Level::any};
-  const Level level = levels[random().below(std::size(levels) - (is_write(verb) ? 0 : 1))];
+  Level level = levels[random().below(std::size(levels) - (is_write(verb) ? 0 : 1))];
+  if (!cluster_.network().geography().empty() && random().chance(0.5))
+    level = random().chance(0.6) ? Level::local_majority : Level::each_majority;
   if (is_write(verb)) keys_[keyspace.name].insert(key);
   return {.keyspace = keyspace.name, .verb = verb, .level = level, .key = Bytes(key), .deadline = merge_timeout};
 }
@@ -119,7 +121,7 @@ void MergeLoad::read(const Keyspace& keyspace, const std::string& key, bool is_f
     judge_.read(name_of(get), {.invoke = invoke,
                                .complete = now(),
                                .elements = elements_in(response, merge),
-                               .is_strong = get.level != Level::one && !response.receipt.degraded,
+                               .is_strong = !is_weaker(get.level, Level::majority) && !response.receipt.degraded,
                                .is_final = is_final});
     if (then) then(response);
   };
@@ -151,7 +153,7 @@ void MergeLoad::remove(const Keyspace& keyspace) {
   const bool is_set = keyspace.merge == Merge::set;
   caller::Operation remove = operation(keyspace, is_set ? Verb::remove : Verb::del, chosen.key);
   if (is_set) remove.operands.ensure().elements = {chosen.element};
-  const bool gathers = is_set && (remove.level == Level::majority || remove.level == Level::all);
+  const bool gathers = is_set && !is_weaker(remove.level, Level::majority);
   const bool finds_it = gathers && judge_.is_on_a_majority(name_of(remove), chosen.element);
   if (!finds_it) remove.seen = chosen.version;
   ElementJudge::Write& removal = judge_.remove(name_of(remove), chosen.element, now());
