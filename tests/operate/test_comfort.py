@@ -61,6 +61,8 @@ def test_the_keyspace_may_come_from_the_environment(rift: Shell) -> None:
         ("keyspace drop b", "bank"),
         ("backup res", "restore"),
         ("get -c ma", "majority"),
+        ("get -c lo", "local_majority"),
+        ("get -c each_q", "each_quorum"),
     ],
 )
 def test_bash_and_fish_complete_keyspaces_and_nodes(rift: Shell, line: str, offered: str) -> None:

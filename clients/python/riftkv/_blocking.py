@@ -118,11 +118,11 @@ def _documented_as(original: object) -> Callable[[T], T]:
 
 def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool = False, deadline: float = 5.0,
             retry: Retry = Retry(), read_own: bool = False, tls: str | os.PathLike[str] | None = None,
-            token: str | None = None) -> Client:
+            token: str | None = None, region: str | None = None) -> Client:
     loop = _Loop()
     try:
         return Client(loop, loop.run(aio.connect(endpoints, pinned=pinned, deadline=deadline, retry=retry, read_own=read_own,
-                                                 tls=tls, token=token)))
+                                                 tls=tls, token=token, region=region)))
     except BaseException:
         loop.close()
         raise
@@ -183,9 +183,10 @@ class Keyspace:
 
     @_documented_as(aio.Keyspace.scan)
     def scan(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
-             retry: Retry | None = None, keys_only: bool = False, page_keys: int = aio.PAGE_KEYS_MAX) -> Iterator[Item]:
+             retry: Retry | None = None, keys_only: bool = False, page_keys: int = aio.PAGE_KEYS_MAX,
+             max_staleness: float | None = None) -> Iterator[Item]:
         pages = self._aio.scan_pages(keys, level=level, deadline=deadline, retry=retry, keys_only=keys_only,
-                                     page_keys=page_keys)
+                                     page_keys=page_keys, max_staleness=max_staleness)
         while page := self._client._loop.run(_next_page(pages)):
             yield from page
 

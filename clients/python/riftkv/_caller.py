@@ -14,7 +14,8 @@ from riftkv._history import History
 from riftkv._nodes import MESSAGE_BYTES_MAX, Nodes, closing, refusal
 from riftkv._read_own import ReadOwn
 from riftkv._retry import READS, is_settled, may_pass
-from riftkv._values import Item, Receipt, Retry
+from riftkv._route import Route
+from riftkv._values import Item, Level, Receipt, Retry
 from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
 
@@ -55,6 +56,13 @@ def _is_counted_once(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
     return keyspace.merge == admin.MERGE_COUNTER and operation.HasField("increment") and bool(operation.request_id)
 
 
+def _explain_unknown_level(operation: kv.Operation, reply: kv.Reply) -> None:
+    """Rewords the refusal of a release without regional levels. No code or outcome depends on the text."""
+    if reply.code == "invalid" and reply.why.startswith("unknown consistency level"):
+        reply.why = f"the node runs an earlier release, which has no consistency level {Level(operation.level).name}"
+        reply.hint = "upgrade all nodes, or use MAJORITY"
+
+
 def failure_of(reply: kv.Reply, key: bytes = b"") -> Failure:
     if reply.outcome != kv.OUTCOME_NOT_DONE:
         return Unknown(reply.code, reply.why, reply.hint)
@@ -78,6 +86,7 @@ class _Attempts:
         self._keyspace = keyspace
         self._operation = operation
         self._retry = retry
+        self._route = Route(caller.nodes, keyspace, operation)
         self._is_read = operation.WhichOneof("verb") in READS
         self._is_repeatable = self._is_read or keyspace.mode == admin.MODE_CP or _is_counted_once(keyspace, operation)
         self._open: dict[asyncio.Task[kv.Reply], str] = {}  # unanswered copies, and their addresses
@@ -87,16 +96,23 @@ class _Attempts:
         self._refusal: kv.Reply | None = None
 
     async def run(self, until: float) -> kv.Reply:
+        if self._route.is_confined and not self._route.near:
+            await self._nodes.try_fetch_map(until)
+            self._route = Route(self._nodes, self._keyspace, self._operation)
+            if not self._route.addresses():
+                return refusal("level_unreachable", f"the cluster has no node in this client's region '{self._nodes.region}'; "
+                               "connect again with another region, or use MAJORITY")
         back_off = self._caller.back_offs[self._keyspace.name]
-        address = self._nodes.favourite(self._keyspace.name)
+        address = ""
         try:
             while self._may_send(until):
+                # Prefers a node that has no copy yet and has not said that it cannot serve.
+                address = self._route.next(address, self._unable.union(self._open.values()))
                 self._send(address, until)
                 if (last := await self._take(address, min(until, time.monotonic() + self._patience()))) is not None:
                     return last
                 if not self._unable and not self._open and self._may_send(until):
                     await back_off.wait(self, self._sent, self._retry, until - 2 * REFUSAL_TIME)
-                address = self._next_after(address)
             while self._open:
                 if (last := await self._take(None, None)) is not None:
                     return last
@@ -112,18 +128,8 @@ class _Attempts:
         return not is_used_up and not self._nodes.is_closed and until - time.monotonic() > needed
 
     def _patience(self) -> float:
-        rounds = (self._sent - 1) // len(self._nodes.addresses()) if len(self._open) > 1 else 0
+        rounds = (self._sent - 1) // len(self._route.addresses()) if len(self._open) > 1 else 0
         return ATTEMPT_TIMEOUT * (1 + min(rounds, 3)) + self._operation.ByteSize() / SLOW_LINE_BYTES_PER_SECOND
-
-    def _next_after(self, address: str) -> str:
-        """Prefers a node that has no copy yet and has not said that it cannot serve."""
-        passed = self._unable.union(self._open.values())
-        candidate = address
-        for _ in self._nodes.addresses():
-            candidate = self._nodes.after(candidate)
-            if candidate not in passed:
-                return candidate
-        return self._nodes.after(address)
 
     def _send(self, address: str, until: float) -> None:
         self._caller.resends += self._sent > 0
@@ -147,13 +153,17 @@ class _Attempts:
         return last
 
     def _judge(self, address: str, reply: kv.Reply) -> kv.Reply | None:
-        self._nodes.learn(self._keyspace, address, reply)
+        is_near = address in self._route.near
+        self._nodes.learn(self._keyspace, address, reply, is_near)
+        _explain_unknown_level(self._operation, reply)
         if is_settled(reply):
             if reply.receipt.read_path != kv.READ_PATH_LOCAL:
                 self._caller.back_offs[self._keyspace.name].served()
             return reply
         if reply.code in ABSENT:
             self._nodes.avoid(self._keyspace.name, address)
+            if self._route.is_confined:  # no other node will tell that the region has new members
+                self._nodes.refresh_map()
         if reply.outcome != kv.OUTCOME_NOT_DONE:
             reply.outcome = kv.OUTCOME_UNKNOWN  # also for an outcome that only newer nodes know
             self._doubt = reply
@@ -163,7 +173,7 @@ class _Attempts:
             return self._verdict(reply)
         if (reply.code in ELSEWHERE and not self._insists) or (reply.code == "unreachable" and self._unable):
             self._unable.add(address)
-            if self._keyspace.mode == admin.MODE_CP or self._unable.issuperset(self._nodes.addresses()):
+            if (self._keyspace.mode == admin.MODE_CP and not is_near) or self._unable.issuperset(self._route.addresses()):
                 return self._verdict(reply)
         else:
             self._unable.clear()

@@ -26,7 +26,7 @@ from riftkv.v1 import kv_pb2 as kv
 
 VALUE_BYTES_MAX = 1024
 IDLE_FILES_MAX = 4  # a test suite has a history for each test
-LEVELS = ["default", "one", "majority", "all", "any"]
+LEVELS = ["default", "one", "majority", "all", "any", "local_majority", "each_majority"]
 KINDS = {"get": "read", "put": "write", "delete": "delete", "increment": "incr", "lock": "lock", "unlock": "unlock"}
 OTHERS = {"scan": "scan", "delete_range": "delete of a range", "add": "add to a set", "remove": "remove from a set"}
 MAY_HAVE_EFFECT = {"timeout", "leadership_lost", "level_missed", "disconnected", "corruption", "io", "dedup_expired"}
@@ -197,6 +197,10 @@ class History:
         now = time.monotonic_ns()
         common: Line = {"time": now, "type": "invoke", "ks": operation.keyspace, "node": self._node, "side": "none",
                         "level": LEVELS[operation.level], "sess": self._session, "seq": 0, "scheduled": now}
+        if operation.max_staleness_ms:
+            common["level"] = "one"
+            if not operation.HasField("scan"):
+                common["max_staleness_ms"] = operation.max_staleness_ms
         asked = [{**common, "process": self._file.number(), **_asked(step)} for step in _steps(operation)]
         self._file.write(asked)
         try:

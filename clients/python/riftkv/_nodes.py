@@ -1,7 +1,7 @@
 """The connections of one client, its cluster map, and the choice of a node.
 
-Any node serves any request, so the choice only saves a hop. This module uses gRPC's threads and not
-grpc.aio, which allows one event loop in a process.
+Any node serves any request, so the choice only saves a hop, except at LOCAL_MAJORITY. This module
+uses gRPC's threads and not grpc.aio, which allows one event loop in a process.
 """
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ CHANNEL_OPTIONS = [
 MAP_PATIENCE = 0.7  # for one node; then the next is asked
 CALLS_END_WITHIN = 120.0  # longer than the largest budget
 MAP_RETRY = 0.05
-AVOIDED_FOR = 30.0  # as a shortcut to the leader, after it has failed
+AVOIDED_FOR = 30.0  # as a shortcut to the leader or as a near replica, after it has failed
 ADDRESS = re.compile(r"(\[[0-9A-Fa-f:.]+(%\w+)?\]|[^\s:/\[\]]+):(?P<port>[0-9]{1,5})|(dns|ipv4|ipv6|unix):.+")
 
 
@@ -138,7 +138,7 @@ def _check_fork() -> None:
 
 
 class Nodes:
-    def __init__(self, endpoints: Sequence[str], pinned: bool, credentials: Credentials) -> None:
+    def __init__(self, endpoints: Sequence[str], pinned: bool, credentials: Credentials, region: str = "") -> None:
         self._credentials = credentials
         self._endpoints = list(endpoints)
         self.is_pinned = pinned
@@ -151,6 +151,10 @@ class Nodes:
         self._last_heard = endpoints[0]
         self._refresh: asyncio.Task[None] | None = None
         self.map = admin.Catalog()
+        #: If unnamed, that of the node which gave the first map. Later maps do not change it.
+        self.region = region
+        self._first_source = 0  # that node; the cluster may get its regions later
+        self._regions: list[str] = []  # empty until every member has one
         self.on_new_map: Callable[[], None] = lambda: None
         self.is_closed = False
         _check_fork()
@@ -169,6 +173,27 @@ class Nodes:
             return favourite
         return next((address for address in self.addresses() if address not in self._left), favourite)
 
+    @property
+    def has_region(self) -> bool:
+        return bool(self._regions) and not self.is_pinned
+
+    def check_region(self) -> None:
+        if self._regions and self.region not in self._regions:
+            raise NotDone("invalid", f"the cluster has no region '{self.region}'",
+                          f"set region= or RIFT_REGION to one of: {', '.join(self._regions)}")
+
+    def in_region(self, keyspace: admin.Keyspace, every: bool) -> list[str]:
+        """The region's addresses, the best first. Without `every`, only those of replicas that work."""
+        owners = {node for partition in keyspace.partitions for node in partition.owners}
+        now, favourite = time.monotonic(), self.favourite(keyspace.name)
+        drawbacks = {}
+        for member in self.map.members:
+            if member.region == self.region and member.state != admin.MEMBER_STATE_LOST:
+                address = member.client_address or self._endpoints[0]  # a single member needs none
+                drawbacks[address] = (self._avoided_until.get(address, 0) > now, address in self._left, member.node not in owners)
+        ranked = sorted(drawbacks, key=lambda address: (drawbacks[address], address != favourite))
+        return [address for address in ranked if every or not any(drawbacks[address])]
+
     def after(self, address: str) -> str:
         known = self.addresses()
         return known[(known.index(address) + 1) % len(known)] if address in known else known[0]
@@ -178,13 +203,19 @@ class Nodes:
         if self.favourite(keyspace) == address:
             self._favourites[keyspace] = self.after(address)
 
-    def learn(self, keyspace: admin.Keyspace, address: str, reply: kv.Reply) -> None:
+    def learn(self, keyspace: admin.Keyspace, address: str, reply: kv.Reply, is_near: bool = False) -> None:
         """Prefers the node that has served a request, or the leader if there is only one."""
-        if reply.outcome == kv.OUTCOME_DONE:
+        if reply.outcome == kv.OUTCOME_DONE and is_near:  # no evidence that it can reach a leader
+            self._avoided_until.pop(address, None)
+        elif reply.outcome == kv.OUTCOME_DONE:
             self._last_heard = address
             self._favourites[keyspace.name] = self._leader(keyspace, reply.receipt) or address
-        if reply.receipt.map_epoch > self.map.epoch and (self._refresh is None or self._refresh.done()):
-            self._refresh = asyncio.ensure_future(self._try_fetch_map())
+        if reply.receipt.map_epoch > self.map.epoch:
+            self.refresh_map()
+
+    def refresh_map(self) -> None:
+        if self._refresh is None or self._refresh.done():
+            self._refresh = asyncio.ensure_future(self.try_fetch_map(time.monotonic() + 2 * MAP_PATIENCE))
 
     def _leader(self, keyspace: admin.Keyspace, receipt: kv.Receipt) -> str | None:
         if self.is_pinned or len(keyspace.partitions) > 1 or receipt.served_by != receipt.leader:
@@ -193,9 +224,9 @@ class Nodes:
         # Other nodes may reach a leader that this client does not.
         return address if self._avoided_until.get(address, 0) < time.monotonic() else None
 
-    async def _try_fetch_map(self) -> None:
+    async def try_fetch_map(self, until: float) -> None:
         with contextlib.suppress(NotDone):
-            await self.fetch_map(time.monotonic() + 2 * MAP_PATIENCE)
+            await self.fetch_map(until)
 
     async def keyspace(self, name: str, until: float) -> admin.Keyspace:
         """Fetches the map again if it lacks the keyspace, which may be new."""
@@ -216,10 +247,11 @@ class Nodes:
             try:
                 call = self._channel(address).unary_unary("/riftkv.v1.AdminService/Catalog", *_coders(admin.CatalogResponse))
                 asked = call.future(admin.CatalogRequest(), min(patience, left), self._credentials.metadata(address))
-                fetched = (await _ended(asked)).catalog
-                why_not = self._why_not(fetched)
+                fetched = await _ended(asked)
+                why_not = self._why_not(fetched.catalog)
                 if not why_not:
-                    self._take_map(fetched)
+                    self._take_map(fetched.catalog)
+                    self._find_region(fetched.node)
                     self._last_heard = address
                     return
                 errors[address] = refusal("not_ready", f"{address}: {why_not}")
@@ -246,6 +278,13 @@ class Nodes:
         self._left |= {member.client_address for member in (*self.map.members, *fetched.members) if member.node not in staying}
         self._left -= {member.client_address for member in active}
         self.map = fetched
+
+    def _find_region(self, source: int) -> None:
+        self._first_source = self._first_source or source
+        labels = {member.node: member.region for member in self.map.members if member.state != admin.MEMBER_STATE_LOST}
+        self._regions = sorted(set(labels.values())) if all(labels.values()) else []
+        if self._regions and not self.region:
+            self.region = labels.get(self._first_source) or labels.get(source) or self._regions[0]
 
     def _why_not(self, fetched: admin.Catalog) -> str:
         if not fetched.members:

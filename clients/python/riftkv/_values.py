@@ -42,6 +42,20 @@ class Level(enum.IntEnum):
     MAJORITY = 2
     ALL = 3
     ANY = 4  # ap writes: one durable write is enough, even on a fallback replica
+    LOCAL_MAJORITY = 5  # ap: a majority of the replicas in the client's region
+    EACH_MAJORITY = 6  # ap: a majority of the replicas in every region
+    # Cassandra's names.
+    QUORUM = 2
+    LOCAL_QUORUM = 5
+    EACH_QUORUM = 6
+
+    @staticmethod
+    def parse(name: str) -> Level:
+        """Takes the name of a level in any letter case, such as "one" or "LOCAL_QUORUM"."""
+        try:
+            return Level[name.upper().replace("-", "_")]
+        except KeyError:
+            raise ValueError(f"unknown consistency level {name!r}; use one of {', '.join(Level.__members__)}") from None
 
 
 def to_level(number: int) -> Level:
@@ -88,13 +102,14 @@ class Receipt:
     superseded: bool  # ap: a newer write had won already
     duplicate: bool  # an earlier attempt had taken effect
     degraded: bool  # served below the requested level
+    region: str = ""  # of served_by; empty if the cluster has no regions
 
     @staticmethod
     def _of(message: kv.Receipt) -> Receipt:
         bound = message.staleness_bound_ns / 1e9 if message.HasField("staleness_bound_ns") else None
         return Receipt(to_level(message.asked), to_level(message.reached), tuple(message.acknowledged_by), message.served_by,
                        message.leader, bound, message.hints_left, message.superseded, message.duplicate,
-                       message.degraded)
+                       message.degraded, message.region)
 
 
 @dataclass(frozen=True)

@@ -5,6 +5,9 @@
 
 The options of the calls:
     level       the consistency level
+    max_staleness
+                cp reads, instead of a level: the result may lack the writes of this many seconds, and no older
+                ones. A replica that can prove this answers alone
     deadline    in seconds, a minute at most; None: the client's default
     retry       None: the client's default
     ttl         the key expires after this many seconds
@@ -41,11 +44,12 @@ __all__ = ["Client", "Keyspace", "Lock", "Txn", "Watch", "connect"]
 
 T = TypeVar("T")
 PAGE_KEYS_MAX = 1000
+STALENESS_MAX = 24 * 3600
 
 
 async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool = False, deadline: float = 5.0,
                   retry: Retry = Retry(), read_own: bool = False, tls: str | os.PathLike[str] | None = None,
-                  token: str | None = None) -> Client:
+                  token: str | None = None, region: str | None = None) -> Client:
     """Returns when a node has responded. Otherwise NotDone says why each endpoint failed.
 
     endpoints  any nodes as "host:port", as a list or comma-separated; the client discovers the others.
@@ -55,6 +59,8 @@ async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool 
     read_own   get() returns nothing older than this client has seen of the key, for the last 4,096 keys
     tls        for a secured cluster: a directory with ca.crt, optionally tls.crt and tls.key; default: RIFT_TLS
     token      from `rift auth add`; default: RIFT_TOKEN, or the content of RIFT_TOKEN_FILE
+    region     whose replicas the client prefers; requests at LOCAL_MAJORITY go nowhere else.
+               Default: RIFT_REGION, or else the region of the first endpoint that answers
     """
     is_local = endpoints is None and not os.environ.get("RIFT_ENDPOINTS")
     if endpoints is None:
@@ -65,9 +71,10 @@ async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool 
     if not addresses or (pinned and len(addresses) > 1):
         why = "a client that is pinned to one node needs exactly one endpoint" if addresses else "no endpoint to connect to"
         raise NotDone("invalid", why)
-    nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local))
+    nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local), region or os.environ.get("RIFT_REGION", ""))
     try:
         await nodes.fetch_map(time.monotonic() + deadline)
+        nodes.check_region()
         return Client(Caller(nodes, deadline, retry, read_own))
     except BaseException:
         nodes.close()
@@ -142,15 +149,27 @@ class Keyspace:
             raise TypeError(f"level must be a riftkv.Level, such as Level.MAJORITY, not {level!r}")
         return kv.Operation(keyspace=self.name, key=to_bytes(key), level="LEVEL_" + level.name, request_id=request_id, **verb)
 
+    def _read(self, key: Data, level: Level, max_staleness: float | None, **verb: Any) -> kv.Operation:
+        operation = self._operation(key, level, **verb)
+        if max_staleness is None:
+            return operation
+        if not 0 < max_staleness <= STALENESS_MAX:
+            raise ValueError(f"max_staleness must be above 0 and at most {STALENESS_MAX} seconds, or None, not {max_staleness}")
+        if level not in (Level.UNSPECIFIED, Level.ONE, Level.MAJORITY):
+            raise NotDone("invalid", "a maximum staleness takes the place of the consistency level; give only one of them")
+        # Rounded down. A node that gets 0, or ignores the field, reads linearizably.
+        operation.level, operation.max_staleness_ms = kv.LEVEL_MAJORITY, int(max_staleness * 1000)
+        return operation
+
     async def get(self, key: Data, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
-                  retry: Retry | None = None) -> Item:
+                  retry: Retry | None = None, max_staleness: float | None = None) -> Item:
         """A read of an absent key is done too: its item is not `found`."""
-        operation = self._operation(key, level, get=kv.GetOperation())
+        operation = self._read(key, level, max_staleness, get=kv.GetOperation())
         make = _if_done(b"", lambda reply, receipt: Item._of(operation.key, reply, receipt))
         return await self._caller.call(operation, make, deadline, retry)
 
     async def multi_get(self, keys: Iterable[Data], *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
-                        retry: Retry | None = None) -> list[Item]:
+                        retry: Retry | None = None, max_staleness: float | None = None) -> list[Item]:
         """One item for each key, in their order; 1,024 keys and 1 MiB at most.
 
         cp: the keys of a partition are read atomically.
@@ -160,18 +179,18 @@ class Keyspace:
         asked = [to_bytes(key) for key in keys]
         if not asked:
             return []
-        operation = self._operation(asked[0], level, multi_get=kv.MultiGetOperation(keys=asked))
+        operation = self._read(asked[0], level, max_staleness, multi_get=kv.MultiGetOperation(keys=asked))
         make = _if_done(b"", lambda reply, receipt: [Item._of(item.key, item, receipt) for item in reply.results.items])
         return await self._caller.call(operation, make, deadline, retry)
 
     async def scan_pages(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
                          retry: Retry | None = None, keys_only: bool = False,
-                         page_keys: int = PAGE_KEYS_MAX) -> AsyncIterator[list[Item]]:
+                         page_keys: int = PAGE_KEYS_MAX, max_staleness: float | None = None) -> AsyncIterator[list[Item]]:
         """As scan(), a page at a time. No page is empty."""
         wanted = _to_range(keys)
         scan = kv.ScanOperation(end=wanted._end, keys_max=min(page_keys, PAGE_KEYS_MAX), keys_only=keys_only)
         while True:
-            operation = self._operation(wanted._first, level, scan=scan)
+            operation = self._read(wanted._first, level, max_staleness, scan=scan)
             page, receipt = await self._caller.call(
                 operation, _if_done(b"", lambda reply, receipt: (reply.results, receipt)), deadline, retry)
             if page.items:
@@ -182,13 +201,13 @@ class Keyspace:
 
     async def scan(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
                    retry: Retry | None = None, keys_only: bool = False,
-                   page_keys: int = PAGE_KEYS_MAX) -> AsyncIterator[Item]:
+                   page_keys: int = PAGE_KEYS_MAX, max_staleness: float | None = None) -> AsyncIterator[Item]:
         """The keys of a range or with a prefix. cp: in key order. ap: in hash order.
 
         The deadline is for each page. The pages do not form a snapshot.
         """
         async for page in self.scan_pages(keys, level=level, deadline=deadline, retry=retry, keys_only=keys_only,
-                                          page_keys=page_keys):
+                                          page_keys=page_keys, max_staleness=max_staleness):
             for item in page:
                 yield item
 

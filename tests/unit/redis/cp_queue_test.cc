@@ -103,6 +103,24 @@ TEST_F(RedisOnCp, AWriteThatMissesAllIsNotCalledOk) {
   EXPECT_THAT(ask(a, "rift.level all\nset k v"), StartsWith("+OK -UNKNOWN"));
 }
 
+TEST_F(RedisOnCp, OnlyPlainReadsMayBeStale) {
+  std::vector<Duration> bounds;
+  intercept = [&](const Request& request) {
+    EXPECT_EQ(request.level, Level::majority);
+    if (request.max_staleness > Duration::zero()) bounds.push_back(request.max_staleness);
+    return execute(request);
+  };
+  EXPECT_EQ(ask(a, "rift.level 2s"), "+OK");
+  for (const char* command : {"incr k", "watch k", "get k", "multi\nget k\nexec"}) ask(a, command);
+  for (const char* command : {"rift.level 0s", "rift.level 25h", "rift.level 5"})
+    EXPECT_THAT(ask(a, command), StartsWith("-ERR"));
+  EXPECT_TRUE(bounds.empty());
+  ask(a, "get k");
+  EXPECT_EQ(ask(a, "rift.level LOCAL_QUORUM\nincr k"), "+OK :2");
+  ask(a, "get k");
+  EXPECT_EQ(bounds, std::vector<Duration>{std::chrono::seconds(2)});
+}
+
 TEST_F(RedisOnCp, AnExpiredDedupWindowIsOpenedAgain) {
   ASSERT_EQ(ask(a, "set k 1"), "+OK");
   intercept = [&](const Request& request) -> std::optional<Response> {

@@ -41,9 +41,13 @@ class Cluster:
         #: The file in which clients record their calls.
         self.history = home / "history.jsonl"
         self.history.touch()
-        self._addresses = {node["node"]: node for node in self.control("status")["nodes"]}
+        status = self.control("status")
+        self._addresses = {node["node"]: node for node in status["nodes"]}
         #: The names "n1", "n2", ...
         self.nodes: tuple[str, ...] = tuple(self._addresses)
+        #: The nodes of each region; empty without regions.
+        self.regions: dict[str, tuple[str, ...]] = {
+            region["name"]: tuple(region["nodes"]) for region in status.get("regions", [])}
         #: The client addresses of all nodes, separated by commas.
         self.endpoints = ",".join(node["listen"] for node in self._addresses.values())
         #: The variables with which a program finds this cluster and records its calls.
@@ -101,9 +105,10 @@ class Cluster:
     def cut(self, group: str | Iterable[str], *others: str | Iterable[str], one_way: bool = False) -> None:
         """Partitions the network between groups of nodes, or between one group and all other nodes.
 
-        A group is a name or a list of names. `one_way` blocks only what the first group sends.
+        A group is a node, a region or a list of them. `one_way` blocks only what the first group sends.
         """
         groups = [one.split(",") if isinstance(one, str) else list(one) for one in (group, *others)]
+        groups = [[node for name in one for node in self.regions.get(name, [name])] for one in groups]
         if not others:
             groups.append([node for node in self.nodes if node not in groups[0]])
         self.control("cut", groups=" / ".join(map(",".join, groups)), one_way=one_way)

@@ -15,18 +15,28 @@ from typing import Iterator, Mapping
 from riftkv.testing._cluster import Cluster, ClusterError
 
 # These variables describe another cluster than that of the test.
-HIDDEN = ("RIFT_CLUSTER", "RIFT_ENDPOINTS", "RIFT_HISTORY", "RIFT_HISTORY_NODE", "RIFT_TLS", "RIFT_TOKEN", "RIFT_TOKEN_FILE")
+HIDDEN = ("RIFT_CLUSTER", "RIFT_ENDPOINTS", "RIFT_HISTORY", "RIFT_HISTORY_NODE", "RIFT_TLS", "RIFT_TOKEN", "RIFT_TOKEN_FILE",
+          "RIFT_REGION")
 
 
 @contextlib.contextmanager
-def local_cluster(nodes: int = 3) -> Iterator[Cluster]:
+def local_cluster(nodes: int | None = None, *, regions: bool | str = False, round_trip: float | None = None) -> Iterator[Cluster]:
     """Runs a new cluster on loopback, and removes it with its data at the end.
 
     Meanwhile RIFT_ENDPOINTS and RIFT_HISTORY are set. So the SDKs find this cluster and record
     their calls, in this process and in its children.
+
+    nodes       default: 3, or 3 in each region
+    regions     True for us, eu and asia, or a list such as "home=3,far=2"
+    round_trip  between any two regions, in seconds
     """
+    flags = ["--regions" if regions is True else f"--regions={regions}"] if regions else []
+    if nodes is not None or not regions:
+        flags.append(f"--nodes={3 if nodes is None else nodes}")
+    if round_trip is not None:
+        flags.append(f"--round-trip={round(round_trip * 1000)}ms")
     program = _find_program()
-    with _variables(dict.fromkeys(HIDDEN)), _running(program, nodes) as home:
+    with _variables(dict.fromkeys(HIDDEN)), _running(program, flags) as home:
         with contextlib.closing(Cluster(program, home)) as cluster, _variables(cluster.environment):
             yield cluster
 
@@ -65,10 +75,10 @@ def _variables(values: Mapping[str, str | None]) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _running(program: str, nodes: int) -> Iterator[Path]:
+def _running(program: str, flags: list[str]) -> Iterator[Path]:
     """Yields the XDG_STATE_HOME of a cluster that is ready."""
     command = [sys.executable, "-I", "-S", str(Path(__file__).with_name("_watchdog.py")), str(os.getpid()),
-               program, "cluster", "up", "--foreground", "--faults", "-o", "json", "--nodes", str(nodes)]
+               program, "cluster", "up", "--foreground", "--faults", "-o", "json", *flags]
     # With close_fds or start_new_session, Python 3.9 would fork, which gRPC may not survive.
     with tempfile.TemporaryFile("w+") as errors, subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors, text=True, close_fds=False) as watchdog:

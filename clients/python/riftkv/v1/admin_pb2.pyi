@@ -30,13 +30,14 @@ ROLE_UNSPECIFIED: Role
 ROLE_WRITE: Role
 
 class AlterKeyspaceRequest(_message.Message):
-    __slots__ = ["copies", "drops_redis_db", "ends_restore", "first_partition", "moves", "name", "read", "redis_db", "write"]
+    __slots__ = ["copies", "drops_redis_db", "ends_restore", "first_partition", "leader_region", "moves", "name", "read", "redis_db", "write"]
     class Moves(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DROPS_REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     ENDS_RESTORE_FIELD_NUMBER: _ClassVar[int]
     FIRST_PARTITION_FIELD_NUMBER: _ClassVar[int]
+    LEADER_REGION_FIELD_NUMBER: _ClassVar[int]
     MOVES_ABORT: AlterKeyspaceRequest.Moves
     MOVES_FIELD_NUMBER: _ClassVar[int]
     MOVES_NONE: AlterKeyspaceRequest.Moves
@@ -49,12 +50,13 @@ class AlterKeyspaceRequest(_message.Message):
     drops_redis_db: bool
     ends_restore: bool
     first_partition: int
+    leader_region: str
     moves: AlterKeyspaceRequest.Moves
     name: str
     read: _kv_pb2.Level
     redis_db: int
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ..., ends_restore: bool = ..., first_partition: _Optional[int] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ..., ends_restore: bool = ..., first_partition: _Optional[int] = ..., leader_region: _Optional[str] = ...) -> None: ...
 
 class AlterKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -89,12 +91,14 @@ class CatalogRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class CatalogResponse(_message.Message):
-    __slots__ = ["catalog", "map_age_ms"]
+    __slots__ = ["catalog", "map_age_ms", "node"]
     CATALOG_FIELD_NUMBER: _ClassVar[int]
     MAP_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
     catalog: Catalog
     map_age_ms: int
-    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ..., map_age_ms: _Optional[int] = ...) -> None: ...
+    node: int
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., node: _Optional[int] = ...) -> None: ...
 
 class ChangeMembersRequest(_message.Message):
     __slots__ = ["change"]
@@ -185,12 +189,13 @@ class ConflictsResponse(_message.Message):
     def __init__(self, losses: _Optional[_Iterable[_Union[ConcurrentLoss, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
 
 class CreateKeyspaceRequest(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "era_min", "grace", "merge", "mode", "name", "partitions", "read", "redis_db", "restoring", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "era_min", "grace", "leader_region", "merge", "mode", "name", "partitions", "read", "redis_db", "restoring", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
     ERA_MIN_FIELD_NUMBER: _ClassVar[int]
     GRACE_FIELD_NUMBER: _ClassVar[int]
+    LEADER_REGION_FIELD_NUMBER: _ClassVar[int]
     MERGE_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -206,6 +211,7 @@ class CreateKeyspaceRequest(_message.Message):
     durability: Durability
     era_min: int
     grace: bool
+    leader_region: str
     merge: Merge
     mode: Mode
     name: str
@@ -216,7 +222,7 @@ class CreateKeyspaceRequest(_message.Message):
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., era_min: _Optional[int] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., era_min: _Optional[int] = ..., leader_region: _Optional[str] = ...) -> None: ...
 
 class CreateKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -343,20 +349,22 @@ class IdentityRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class IdentityResponse(_message.Message):
-    __slots__ = ["client_address", "cluster", "disk", "incarnation", "node", "peer_address"]
+    __slots__ = ["client_address", "cluster", "disk", "incarnation", "node", "peer_address", "region"]
     CLIENT_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_FIELD_NUMBER: _ClassVar[int]
     DISK_FIELD_NUMBER: _ClassVar[int]
     INCARNATION_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PEER_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    REGION_FIELD_NUMBER: _ClassVar[int]
     client_address: str
     cluster: Uuid
     disk: Uuid
     incarnation: int
     node: int
     peer_address: str
-    def __init__(self, node: _Optional[int] = ..., cluster: _Optional[_Union[Uuid, _Mapping]] = ..., disk: _Optional[_Union[Uuid, _Mapping]] = ..., incarnation: _Optional[int] = ..., client_address: _Optional[str] = ..., peer_address: _Optional[str] = ...) -> None: ...
+    region: str
+    def __init__(self, node: _Optional[int] = ..., cluster: _Optional[_Union[Uuid, _Mapping]] = ..., disk: _Optional[_Union[Uuid, _Mapping]] = ..., incarnation: _Optional[int] = ..., client_address: _Optional[str] = ..., peer_address: _Optional[str] = ..., region: _Optional[str] = ...) -> None: ...
 
 class InspectKeyRequest(_message.Message):
     __slots__ = ["key", "keyspace"]
@@ -469,18 +477,21 @@ class KeyPart(_message.Message):
     def __init__(self, node: _Optional[int] = ..., hlc: _Optional[int] = ..., value: _Optional[bytes] = ..., delta: _Optional[int] = ...) -> None: ...
 
 class Keyspace(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "grace", "id", "merge", "mode", "name", "partitions", "read", "redis_db", "restoring", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "grace", "id", "leader_region", "merge", "mode", "name", "partitions", "read", "redis_db", "regional_read", "regional_write", "restoring", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
     GRACE_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    LEADER_REGION_FIELD_NUMBER: _ClassVar[int]
     MERGE_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    REGIONAL_READ_FIELD_NUMBER: _ClassVar[int]
+    REGIONAL_WRITE_FIELD_NUMBER: _ClassVar[int]
     RESTORING_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
@@ -490,17 +501,20 @@ class Keyspace(_message.Message):
     durability: Durability
     grace: bool
     id: int
+    leader_region: str
     merge: Merge
     mode: Mode
     name: str
     partitions: _containers.RepeatedCompositeFieldContainer[Partition]
     read: _kv_pb2.Level
     redis_db: int
+    regional_read: _kv_pb2.Level
+    regional_write: _kv_pb2.Level
     restoring: bool
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., leader_region: _Optional[str] = ..., regional_read: _Optional[_Union[_kv_pb2.Level, str]] = ..., regional_write: _Optional[_Union[_kv_pb2.Level, str]] = ...) -> None: ...
 
 class Lag(_message.Message):
     __slots__ = ["bytes", "more", "time_ms"]
@@ -539,23 +553,25 @@ class LinkStatus(_message.Message):
     def __init__(self, peer: _Optional[int] = ..., heard: bool = ..., round_trip_ms: _Optional[int] = ...) -> None: ...
 
 class Member(_message.Message):
-    __slots__ = ["client_address", "disk", "first_partition", "node", "peer_address", "state"]
+    __slots__ = ["client_address", "disk", "first_partition", "node", "peer_address", "region", "state"]
     CLIENT_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     DISK_FIELD_NUMBER: _ClassVar[int]
     FIRST_PARTITION_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PEER_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    REGION_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     client_address: str
     disk: Uuid
     first_partition: int
     node: int
     peer_address: str
+    region: str
     state: MemberState
-    def __init__(self, node: _Optional[int] = ..., client_address: _Optional[str] = ..., peer_address: _Optional[str] = ..., disk: _Optional[_Union[Uuid, _Mapping]] = ..., state: _Optional[_Union[MemberState, str]] = ..., first_partition: _Optional[int] = ...) -> None: ...
+    def __init__(self, node: _Optional[int] = ..., client_address: _Optional[str] = ..., peer_address: _Optional[str] = ..., disk: _Optional[_Union[Uuid, _Mapping]] = ..., state: _Optional[_Union[MemberState, str]] = ..., first_partition: _Optional[int] = ..., region: _Optional[str] = ...) -> None: ...
 
 class MemberChange(_message.Message):
-    __slots__ = ["instead_of", "kind", "member", "node"]
+    __slots__ = ["instead_of", "kind", "member", "node", "region"]
     class Kind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ADD: MemberChange.Kind
@@ -563,16 +579,19 @@ class MemberChange(_message.Message):
     INSTEAD_OF_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     KIND_UNSPECIFIED: MemberChange.Kind
+    LABEL: MemberChange.Kind
     MEMBER_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PROMOTE: MemberChange.Kind
+    REGION_FIELD_NUMBER: _ClassVar[int]
     REMOVE: MemberChange.Kind
     REPLACE: MemberChange.Kind
     instead_of: int
     kind: MemberChange.Kind
     member: Member
     node: int
-    def __init__(self, kind: _Optional[_Union[MemberChange.Kind, str]] = ..., member: _Optional[_Union[Member, _Mapping]] = ..., node: _Optional[int] = ..., instead_of: _Optional[int] = ...) -> None: ...
+    region: str
+    def __init__(self, kind: _Optional[_Union[MemberChange.Kind, str]] = ..., member: _Optional[_Union[Member, _Mapping]] = ..., node: _Optional[int] = ..., instead_of: _Optional[int] = ..., region: _Optional[str] = ...) -> None: ...
 
 class Partition(_message.Message):
     __slots__ = ["era", "evicted", "founders", "full_copies", "id", "next_owners", "owners", "placement", "refounded", "survivor"]

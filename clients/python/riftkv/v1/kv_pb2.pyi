@@ -11,6 +11,8 @@ EVENT_KIND_PUT: EventKind
 EVENT_KIND_UNSPECIFIED: EventKind
 LEVEL_ALL: Level
 LEVEL_ANY: Level
+LEVEL_EACH_MAJORITY: Level
+LEVEL_LOCAL_MAJORITY: Level
 LEVEL_MAJORITY: Level
 LEVEL_ONE: Level
 LEVEL_UNSPECIFIED: Level
@@ -198,7 +200,7 @@ class OpId(_message.Message):
     def __init__(self, client_high: _Optional[int] = ..., client_low: _Optional[int] = ..., sequence: _Optional[int] = ..., floor: _Optional[int] = ..., first: bool = ..., retry: bool = ...) -> None: ...
 
 class Operation(_message.Message):
-    __slots__ = ["add", "budget_ms", "compact", "compare_and_set", "context", "delete", "delete_range", "explain", "get", "increment", "key", "keyspace", "level", "lock", "map_epoch", "mints_token", "multi_get", "no_write_back", "op", "partition", "put", "remove", "request_id", "resolve", "restores", "scan", "seen", "token", "traceparent", "txn", "unlock", "watch"]
+    __slots__ = ["add", "budget_ms", "compact", "compare_and_set", "context", "delete", "delete_range", "explain", "get", "increment", "key", "keyspace", "level", "lock", "map_epoch", "max_staleness_ms", "mints_token", "multi_get", "no_write_back", "op", "partition", "put", "remove", "request_id", "resolve", "restores", "scan", "seen", "token", "traceparent", "txn", "unlock", "watch"]
     ADD_FIELD_NUMBER: _ClassVar[int]
     BUDGET_MS_FIELD_NUMBER: _ClassVar[int]
     COMPACT_FIELD_NUMBER: _ClassVar[int]
@@ -214,6 +216,7 @@ class Operation(_message.Message):
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     LOCK_FIELD_NUMBER: _ClassVar[int]
     MAP_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    MAX_STALENESS_MS_FIELD_NUMBER: _ClassVar[int]
     MINTS_TOKEN_FIELD_NUMBER: _ClassVar[int]
     MULTI_GET_FIELD_NUMBER: _ClassVar[int]
     NO_WRITE_BACK_FIELD_NUMBER: _ClassVar[int]
@@ -246,6 +249,7 @@ class Operation(_message.Message):
     level: Level
     lock: LockOperation
     map_epoch: int
+    max_staleness_ms: int
     mints_token: bool
     multi_get: MultiGetOperation
     no_write_back: bool
@@ -263,7 +267,7 @@ class Operation(_message.Message):
     txn: TxnOperation
     unlock: UnlockOperation
     watch: WatchOperation
-    def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., budget_ms: _Optional[int] = ..., op: _Optional[_Union[OpId, _Mapping]] = ..., map_epoch: _Optional[int] = ..., no_write_back: bool = ..., token: _Optional[int] = ..., partition: _Optional[int] = ..., seen: _Optional[_Union[Version, _Mapping]] = ..., mints_token: bool = ..., request_id: _Optional[str] = ..., context: _Optional[bytes] = ..., traceparent: _Optional[str] = ..., explain: bool = ..., restores: bool = ..., get: _Optional[_Union[GetOperation, _Mapping]] = ..., put: _Optional[_Union[PutOperation, _Mapping]] = ..., delete: _Optional[_Union[DeleteOperation, _Mapping]] = ..., compare_and_set: _Optional[_Union[CompareAndSetOperation, _Mapping]] = ..., resolve: _Optional[_Union[ResolveOperation, _Mapping]] = ..., increment: _Optional[_Union[IncrementOperation, _Mapping]] = ..., delete_range: _Optional[_Union[DeleteRangeOperation, _Mapping]] = ..., txn: _Optional[_Union[TxnOperation, _Mapping]] = ..., lock: _Optional[_Union[LockOperation, _Mapping]] = ..., unlock: _Optional[_Union[UnlockOperation, _Mapping]] = ..., multi_get: _Optional[_Union[MultiGetOperation, _Mapping]] = ..., scan: _Optional[_Union[ScanOperation, _Mapping]] = ..., watch: _Optional[_Union[WatchOperation, _Mapping]] = ..., compact: _Optional[_Union[CompactOperation, _Mapping]] = ..., add: _Optional[_Union[AddOperation, _Mapping]] = ..., remove: _Optional[_Union[RemoveOperation, _Mapping]] = ...) -> None: ...
+    def __init__(self, keyspace: _Optional[str] = ..., key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., budget_ms: _Optional[int] = ..., op: _Optional[_Union[OpId, _Mapping]] = ..., map_epoch: _Optional[int] = ..., no_write_back: bool = ..., token: _Optional[int] = ..., partition: _Optional[int] = ..., seen: _Optional[_Union[Version, _Mapping]] = ..., mints_token: bool = ..., request_id: _Optional[str] = ..., context: _Optional[bytes] = ..., traceparent: _Optional[str] = ..., explain: bool = ..., restores: bool = ..., max_staleness_ms: _Optional[int] = ..., get: _Optional[_Union[GetOperation, _Mapping]] = ..., put: _Optional[_Union[PutOperation, _Mapping]] = ..., delete: _Optional[_Union[DeleteOperation, _Mapping]] = ..., compare_and_set: _Optional[_Union[CompareAndSetOperation, _Mapping]] = ..., resolve: _Optional[_Union[ResolveOperation, _Mapping]] = ..., increment: _Optional[_Union[IncrementOperation, _Mapping]] = ..., delete_range: _Optional[_Union[DeleteRangeOperation, _Mapping]] = ..., txn: _Optional[_Union[TxnOperation, _Mapping]] = ..., lock: _Optional[_Union[LockOperation, _Mapping]] = ..., unlock: _Optional[_Union[UnlockOperation, _Mapping]] = ..., multi_get: _Optional[_Union[MultiGetOperation, _Mapping]] = ..., scan: _Optional[_Union[ScanOperation, _Mapping]] = ..., watch: _Optional[_Union[WatchOperation, _Mapping]] = ..., compact: _Optional[_Union[CompactOperation, _Mapping]] = ..., add: _Optional[_Union[AddOperation, _Mapping]] = ..., remove: _Optional[_Union[RemoveOperation, _Mapping]] = ...) -> None: ...
 
 class PipeRequest(_message.Message):
     __slots__ = ["cancels", "ids", "operations"]
@@ -298,7 +302,7 @@ class PutOperation(_message.Message):
     def __init__(self, value: _Optional[bytes] = ..., ttl_ms: _Optional[int] = ..., rows: _Optional[bytes] = ...) -> None: ...
 
 class Receipt(_message.Message):
-    __slots__ = ["acknowledged_by", "asked", "degraded", "duplicate", "hinted", "hints_left", "index", "leader", "map_age_ms", "map_epoch", "reached", "read_path", "refounded", "served_by", "staleness_bound_ns", "stand_ins", "superseded", "superseded_by", "teaching", "term", "wal_durability"]
+    __slots__ = ["acknowledged_by", "asked", "degraded", "duplicate", "hinted", "hints_left", "index", "leader", "map_age_ms", "map_epoch", "reached", "read_path", "refounded", "region", "served_by", "staleness_bound_ns", "stand_ins", "superseded", "superseded_by", "teaching", "term", "wal_durability"]
     ACKNOWLEDGED_BY_FIELD_NUMBER: _ClassVar[int]
     ASKED_FIELD_NUMBER: _ClassVar[int]
     DEGRADED_FIELD_NUMBER: _ClassVar[int]
@@ -312,6 +316,7 @@ class Receipt(_message.Message):
     REACHED_FIELD_NUMBER: _ClassVar[int]
     READ_PATH_FIELD_NUMBER: _ClassVar[int]
     REFOUNDED_FIELD_NUMBER: _ClassVar[int]
+    REGION_FIELD_NUMBER: _ClassVar[int]
     SERVED_BY_FIELD_NUMBER: _ClassVar[int]
     STALENESS_BOUND_NS_FIELD_NUMBER: _ClassVar[int]
     STAND_INS_FIELD_NUMBER: _ClassVar[int]
@@ -333,6 +338,7 @@ class Receipt(_message.Message):
     reached: Level
     read_path: ReadPath
     refounded: int
+    region: str
     served_by: int
     staleness_bound_ns: int
     stand_ins: _containers.RepeatedScalarFieldContainer[int]
@@ -341,7 +347,7 @@ class Receipt(_message.Message):
     teaching: Teaching
     term: int
     wal_durability: bool
-    def __init__(self, asked: _Optional[_Union[Level, str]] = ..., reached: _Optional[_Union[Level, str]] = ..., acknowledged_by: _Optional[_Iterable[int]] = ..., served_by: _Optional[int] = ..., leader: _Optional[int] = ..., term: _Optional[int] = ..., index: _Optional[int] = ..., read_path: _Optional[_Union[ReadPath, str]] = ..., staleness_bound_ns: _Optional[int] = ..., hints_left: _Optional[int] = ..., superseded: bool = ..., duplicate: bool = ..., wal_durability: bool = ..., map_epoch: _Optional[int] = ..., map_age_ms: _Optional[int] = ..., refounded: _Optional[int] = ..., superseded_by: _Optional[_Union[Version, _Mapping]] = ..., hinted: _Optional[_Iterable[int]] = ..., degraded: bool = ..., teaching: _Optional[_Union[Teaching, _Mapping]] = ..., stand_ins: _Optional[_Iterable[int]] = ...) -> None: ...
+    def __init__(self, asked: _Optional[_Union[Level, str]] = ..., reached: _Optional[_Union[Level, str]] = ..., acknowledged_by: _Optional[_Iterable[int]] = ..., served_by: _Optional[int] = ..., leader: _Optional[int] = ..., term: _Optional[int] = ..., index: _Optional[int] = ..., read_path: _Optional[_Union[ReadPath, str]] = ..., staleness_bound_ns: _Optional[int] = ..., hints_left: _Optional[int] = ..., superseded: bool = ..., duplicate: bool = ..., wal_durability: bool = ..., map_epoch: _Optional[int] = ..., map_age_ms: _Optional[int] = ..., refounded: _Optional[int] = ..., superseded_by: _Optional[_Union[Version, _Mapping]] = ..., hinted: _Optional[_Iterable[int]] = ..., degraded: bool = ..., teaching: _Optional[_Union[Teaching, _Mapping]] = ..., stand_ins: _Optional[_Iterable[int]] = ..., region: _Optional[str] = ...) -> None: ...
 
 class RemoveOperation(_message.Message):
     __slots__ = ["elements"]
