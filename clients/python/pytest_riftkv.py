@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.addinivalue_line("markers", "rift_cluster(nodes=3, regions=False): the shape of the cluster of the fixture rift_cluster")
+    config.addinivalue_line("markers", "rift_cluster(nodes=3, regions=False): the cluster of the fixture rift_cluster")
 
 
 @pytest.fixture

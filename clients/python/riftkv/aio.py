@@ -71,7 +71,7 @@ async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool 
     if not addresses or (pinned and len(addresses) > 1):
         why = "a client that is pinned to one node needs exactly one endpoint" if addresses else "no endpoint to connect to"
         raise NotDone("invalid", why)
-    nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local), region or os.environ.get("RIFT_REGION", ""))
+    nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local), region or os.environ.get("RIFT_REGION") or "")
     try:
         await nodes.fetch_map(time.monotonic() + deadline)
         nodes.check_region()
