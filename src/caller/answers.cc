@@ -288,7 +288,7 @@ Response Caller::last_refusal(const Open& open) const {
   if (open.refusal->code != Code::unreachable || !is_cluster_there) return *open.refusal;
   const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
   const std::string where =
-      keyspace != nullptr && stays_in_region(open, *keyspace) ? " in region " + region_.name() : "";
+      keyspace != nullptr && stays_in_region(open, *keyspace) ? " in region " + router_.region().name() : "";
   return refuse(open.id, open.mode == Mode::cp ? Code::no_leader : Code::level_unreachable,
                 "no replica of the key" + where + " is reachable: " + open.refusal->why);
 }

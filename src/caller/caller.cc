@@ -101,7 +101,7 @@ PartitionId partition_of(const ClientId& client, const std::map<PartitionId, Ses
 }  // namespace
 
 Caller::Caller(Options options, Rng rng)
-    : options_(options), rng_(rng), region_(options.region), read_own_(options.read_own) {
+    : options_(options), rng_(rng), router_(options.region), read_own_(options.read_own) {
   options_.attempt_timeout = std::max(options_.attempt_timeout, attempt_timeout_min);
   if (!options_.retry) options_.retry_policy.attempts_max = 1;
 }
@@ -152,7 +152,7 @@ void Caller::observe(std::shared_ptr<const topology::Catalog> catalog, Time now,
   if (map_.is_of_another_cluster(*catalog)) leave_cluster(now);
   if (map_.get() != nullptr && catalog->epoch > map_.get()->epoch) wake(back_off_.wake_all(), now);
   map_.observe(std::move(catalog), now, map_age);
-  if (!options_.pinned) region_.observe(*map_.get(), source);
+  if (!options_.pinned) router_.region().observe(*map_.get(), source);
   std::vector<std::uint64_t> waiting;
   for (const auto& [arrival, open] : operations_) {
     if (open.state == State::wants_map) waiting.push_back(arrival);
@@ -176,8 +176,7 @@ void Caller::leave_cluster(Time now) {
   sends_.clear();
   sessions_.clear();
   read_own_ = ReadOwn(options_.read_own);
-  router_ = Router();
-  region_ = HomeRegion(options_.region);
+  router_ = Router(options_.region);
   back_off_ = BackOff();
   lines_.clear();
 }
@@ -294,7 +293,7 @@ void Caller::send(Open& open, Time now) {
   const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
   const topology::Partition* placed = keyspace != nullptr ? partition_of(open.request, *keyspace) : nullptr;
   if (placed == nullptr) return wait_for_map(open, now);  // dropped since the operation was routed
-  if (stays_in_region(open, *keyspace) && region_.members().empty()) return refuse_without_region(open, now);
+  if (stays_in_region(open, *keyspace) && router_.region().members().empty()) return refuse_without_region(open, now);
   const NodeId node = options_.pinned ? NodeId() : node_for(open, *keyspace, *placed, now);
   outflow_.forget(open.arrival);
   const std::size_t bytes = outflow_.weigh(open.request);
@@ -428,7 +427,7 @@ bool Caller::may_have_taken_effect(const Open& open) const { return open.unknown
 
 // In another region, LOCAL_MAJORITY would mean other replicas, and miss this client's writes.
 bool Caller::stays_in_region(const Open& open, const topology::Keyspace& keyspace) const {
-  return region_.is_in_effect() && open.mode == Mode::ap &&
+  return router_.region().is_in_effect() && open.mode == Mode::ap &&
          level_in_effect(open.request, keyspace) == Level::local_majority;
 }
 
@@ -436,7 +435,7 @@ void Caller::refuse_without_region(Open& open, Time now) {
   if (!open.has_new_map) return wait_for_map(open, now);
   finish(open,
          refuse(open.id, Code::level_unreachable,
-                fmt::format("the cluster has no node in this client's region '{}'", region_.name()),
+                fmt::format("the cluster has no node in this client's region '{}'", router_.region().name()),
                 "connect again with another region, or use MAJORITY"),
          now);
 }
@@ -445,9 +444,9 @@ void Caller::refuse_without_region(Open& open, Time now) {
 // leader comes first, because a follower would have to ask it.
 std::vector<NodeId> Caller::near_readers(const Open& open, const topology::Keyspace& keyspace,
                                          const topology::Partition& placed) const {
-  if (!region_.is_in_effect() || open.mode != Mode::cp || open.nature != Nature::read) return {};
+  if (!router_.region().is_in_effect() || open.mode != Mode::cp || open.nature != Nature::read) return {};
   if (level_in_effect(open.request, keyspace) == Level::all) return {};
-  std::vector<NodeId> nodes = region_.among(placed.owners);
+  std::vector<NodeId> nodes = router_.region().among(placed.owners);
   const auto leader = std::find(nodes.begin(), nodes.end(), router_.leader(placed.id).value_or(NodeId()));
   std::rotate(nodes.begin(), leader, nodes.end());
   return nodes;
@@ -459,15 +458,15 @@ std::vector<NodeId> Caller::nodes_for(const Open& open, const topology::Keyspace
   std::vector<NodeId> nodes = placed.owners;
   if (open.mode == Mode::ap) rank_owners(nodes, options_.preference);
   if (stays_in_region(open, keyspace)) {
-    nodes = region_.among(nodes);
+    nodes = router_.region().among(nodes);
     // The other members refuse it, unless a newer map gives the region a replica.
-    return nodes.empty() ? region_.members() : nodes;
+    return nodes.empty() ? router_.region().members() : nodes;
   }
-  if (open.mode == Mode::ap) region_.put_first(nodes);
+  if (open.mode == Mode::ap) router_.region().put_first(nodes);
   const Request& asked = open.request;
   if (open.mode != Mode::ap || !may_use_fallback(asked.verb, asked.level, keyspace.sloppy)) return nodes;
   std::vector<NodeId> members = topology::active_members(*catalog());
-  region_.put_first(members);
+  router_.region().put_first(members);
   for (const NodeId node : members) {
     if (!holds(placed.owners, node)) nodes.push_back(node);
   }

@@ -19,7 +19,6 @@
 #include "base/limits.h"
 #include "base/rng.h"
 #include "caller/back_off.h"
-#include "caller/home_region.h"
 #include "caller/known_map.h"
 #include "caller/line.h"
 #include "caller/operation.h"
@@ -54,8 +53,8 @@ struct Options {
   // Operations beyond either limit end with `overloaded`, not done.
   std::size_t open_max = 64 * limits::kibi;  // operations
   std::size_t open_bytes_max = 256 * limits::mebi;
-  // Whose nodes this client prefers, unless it is pinned. Empty: the region of the first `source` in
-  // observe(), if there is one.
+  // Whose nodes this client prefers, unless it is pinned. Empty: the region of the first `source`
+  // in observe(), if there is one.
   std::string region{};
 };
 
@@ -203,7 +202,6 @@ class Caller {
   Options options_;
   Rng rng_;
   KnownMap map_;
-  HomeRegion region_;
   Router router_;
   BackOff back_off_;
   Outflow outflow_;

@@ -8,6 +8,7 @@
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "caller/home_region.h"
 #include "kv/request.h"
 #include "topology/catalog.h"
 
@@ -23,6 +24,11 @@ void rank_owners(std::vector<NodeId>& owners, std::uint64_t preference);
 
 class Router {
  public:
+  explicit Router(std::string region = {}) : region_(std::move(region)) {}
+
+  HomeRegion& region() { return region_; }
+  const HomeRegion& region() const { return region_; }
+
   // Returns the node for the next copy of a request to this partition. cp: the known leader,
   // unless it is a suspect. Otherwise the first of `nodes` that is no suspect, or just the first.
   NodeId choose(Mode mode, PartitionId partition, const std::vector<NodeId>& nodes, Time now) const;
@@ -38,6 +44,7 @@ class Router {
   std::optional<NodeId> leader(PartitionId partition) const;
 
  private:
+  HomeRegion region_;
   std::map<PartitionId, NodeId> leaders_;
   std::map<NodeId, Time> suspects_;  // with the end of the suspicion
 };

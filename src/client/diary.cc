@@ -34,7 +34,8 @@ Operation record_of_step(const caller::Operation& operation, const Step& step) {
                              .key = step.key,
                              .value = step.value,
                              .condition = {},
-                             .operands = operands});
+                             .operands = operands,
+                             .max_staleness = operation.max_staleness});
 }
 
 // A transaction and a read of several keys become one record for each step: all of them happen
@@ -54,7 +55,8 @@ std::vector<Operation> records_of(const caller::Operation& operation) {
                                         .key = operation.key,
                                         .value = operation.value,
                                         .condition = operation.condition,
-                                        .operands = operation.operands}));
+                                        .operands = operation.operands,
+                                        .max_staleness = operation.max_staleness}));
   if (operation.verb == Verb::del_range && operation.operands) {
     // Keys that are no text are recorded in another order. Then it is a delete of the whole
     // keyspace.
@@ -147,10 +149,6 @@ Client::Callback Diary::follow(const Writer& writer, const caller::Operation& op
   for (Operation& record : *records) {
     record.client = writer.client;
     record.node = writer.node;
-    if (operation.max_staleness <= Duration::zero()) continue;
-    record.level = Level::one;
-    if (record.kind == Kind::read)
-      record.max_staleness = std::chrono::ceil<std::chrono::milliseconds>(operation.max_staleness);
   }
   const std::size_t then_steps = operation.operands ? operation.operands->then_steps.size() : 0;
   begin(*records);

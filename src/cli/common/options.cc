@@ -63,7 +63,7 @@ CLI::Option* add_whole_number(CLI::App& app, const std::string& name, Number& va
   return app.add_option_function<std::string>(name, take, help)->default_str(std::to_string(value));
 }
 
-// The usual name of a level, such as local_majority for LOCAL_QUORUM. Any other text stays as it is.
+// The usual name of a level, such as local_majority for LOCAL_QUORUM. Other text stays as it is.
 std::string real_level_name(const std::string& text) {
   const auto level = parse_level(ascii_lower(text));
   return level ? std::string(to_string(*level)) : text;
