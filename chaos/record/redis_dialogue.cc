@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "access/token.h"
+#include "base/limits.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "redis/limits.h"
 #include "redis/words.h"
 
@@ -126,10 +128,17 @@ void RedisDialogue::follow_settings(const std::string& name, const redis::Words&
     expected_database_.reset();
     state_.user = "default";
   }
-  if (name == "rift.level" && words.size() == 2) {
-    const auto level = redis::is_word(words[1], "default") ? Level::unspecified : parse_level(ascii_lower(words[1]));
-    if (level && level != Level::any) state_.level = *level;
-  }
+  if (name == "rift.level" && words.size() == 2) follow_level(ascii_lower(words[1]));
+}
+
+// A maximum staleness applies to the reads of cp keyspaces. All other commands then use MAJORITY.
+void RedisDialogue::follow_level(const std::string& word) {
+  const Duration bound = parse_duration(word).value_or(Duration());
+  const bool is_bound = bound >= std::chrono::milliseconds(1) && bound <= limits::staleness_max;
+  const auto level = is_bound ? Level::majority : word == "default" ? Level::unspecified : parse_level(word);
+  if (!level || level == Level::any) return;
+  state_.level = *level;
+  state_.max_staleness = bound;
 }
 
 void RedisDialogue::follow_hello(const redis::Words& words) {
@@ -159,7 +168,11 @@ void RedisDialogue::report(const Sent& sent, const Reply& reply, Time now) {
     if (state_.user == "default" ? number != state_.database : keyspace.name != state_.user) continue;
     for (history::Operation& op : operations_of(sent.words, reply, keyspace.merge)) {
       op.keyspace = keyspace.name;
-      op.level = state_.level;
+      op.level = keyspace.mode == Mode::cp && is_regional(state_.level) ? Level::majority : state_.level;
+      if (keyspace.mode == Mode::cp && op.kind == history::Kind::read && state_.max_staleness > Duration()) {
+        op.level = Level::one;
+        op.max_staleness = state_.max_staleness;
+      }
       op.scheduled = op.invoke = sent.at;
       op.complete = now;
       sink_(std::move(op));

@@ -39,6 +39,7 @@ class RedisDialogue {
     std::size_t database = 0;
     std::string user = "default";
     Level level = Level::unspecified;
+    Duration max_staleness{};
     std::optional<std::vector<Sent>> queued;       // since MULTI
     std::array<std::set<Bytes>, 2> subscriptions;  // channels, patterns
     bool is_resp2_subscriber = false;              // then messages arrive as arrays
@@ -47,6 +48,7 @@ class RedisDialogue {
   void complete(const redis::Reply& reply, Time now);
   void execute(const std::vector<Sent>& queued, const redis::Reply& reply, Time now);
   void follow_settings(const std::string& name, const redis::Words& words);
+  void follow_level(const std::string& word);
   void follow_hello(const redis::Words& words);
   bool log_in(ByteView user, ByteView password);
   void report(const Sent& sent, const redis::Reply& reply, Time now);

@@ -1,5 +1,6 @@
 # `rift check` on other tools' histories, and on those of experiments. histories.porcupine needs Go.
 if(NOT RIFT_SANITIZE)
   rift_pytest(histories.check test_check.py BUSY SECONDS 10)
+  rift_pytest(histories.visibility test_visibility.py BUSY SECONDS 2)
   rift_pytest(histories.porcupine test_porcupine.py BUSY LONG SECONDS 30)
 endif()

@@ -58,6 +58,11 @@ TEST(RedisDialogue, FollowsTheKeyspaceAndTheLevel) {
               ElementsAre("read carts/a=nil done at one", "read bank/b=nil done", "read carts/d=nil done"));
 }
 
+TEST(RedisDialogue, RecordsAReadWithAMaximumStalenessAtOne) {
+  EXPECT_THAT(recorded("RIFT.LEVEL 1s|RIFT.LEVEL 25h|GET a|RIFT.LEVEL default|GET b", "+OK|-ERR|$-1|+OK|$-1"),
+              ElementsAre("read bank/a=nil done at one", "read bank/b=nil done"));
+}
+
 TEST(RedisDialogue, TakesTheOutcomeOfQueuedCommandsFromExec) {
   EXPECT_THAT(recorded("MULTI|SET a 1|SELECT 1|DISCARD|MULTI|SET a 2|EXEC|MULTI|PING|INCR n|INCR a|EXEC",
                        "+OK|+QUEUED|-ERR|+OK|+OK|+QUEUED|*-1|+OK|+QUEUED|+QUEUED|+QUEUED|*3|+PONG|:1|-ERR"),
