@@ -74,8 +74,11 @@ void CpReplica::run(Turn& turn, Verb verb) {
   if (stopped_) return;
   StoredLog log(core_.space, turn);
   Round round{.turn = turn, .context = {.now = turn.now().steady, .log = log, .recorder = turn.recorder()}};
-  if (core_.view && core_.has_copy())
-    core_.raft.set_round_trip(core_.view->longest_round_trip(core_.raft.config()->voters));
+  if (const raft::Config* config = core_.raft.config(); config != nullptr && core_.view) {
+    const topology::View& view = *core_.view;
+    core_.raft.set_round_trip(
+        std::max(view.longest_round_trip(config->voters), view.longest_round_trip(config->learners)));
+  }
   Result<void> done = verb(round);
   if (done) done = settle(round);
   if (!done && !become_recovering(done.error(), turn)) return stop(done.error(), turn);

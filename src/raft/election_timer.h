@@ -23,7 +23,7 @@ class ElectionTimer {
   // Lets most of the remaining time pass at once. Timers of several replicas keep their order.
   // It has an effect only once after each restart().
   void hasten(Time now);
-  // To the most distant voter. It lengthens the timeouts from the next restart() on.
+  // To the most distant member. It lengthens the timeouts from the next restart() on.
   void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
   Duration round_trip() const { return round_trip_; }
   bool is_due(Time now) const { return now >= deadline_; }

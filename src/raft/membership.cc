@@ -48,7 +48,8 @@ Result<Config> Raft::step_towards(const Config& target, const Context& context) 
   for (const NodeId voter : target.voters) {
     if (config()->is_voter(voter)) continue;
     const LogIndex match = leader.peers.at(voter).match();
-    if (match >= config_index() && match.value() + promotion_lag_max >= log_.last_index().value()) continue;
+    const std::uint64_t lag_max = promotion_lag_max * (1 + extra_in_flight());
+    if (match >= config_index() && match.value() + lag_max >= log_.last_index().value()) continue;
     MARK(context.recorder, "raft.promotion_refused_lagging");
     return fail(Code::overloaded, to_string(voter) + " has not caught up");
   }

@@ -68,7 +68,7 @@ class Raft {
   // Returns the read index at once if this leader and `asker` are a quorum. `term` is the one that
   // the asker was in when it sent its query, after its reads had arrived.
   std::optional<LogIndex> read_with(NodeId asker, Term term) const;
-  // The round trip to the most distant voter, or 0. Timeouts grow by it; safety does not need it.
+  // The round trip to the most distant member, or 0. Timeouts grow by it; safety does not need it.
   void set_round_trip(Duration round_trip) { election_timer_.set_round_trip(round_trip); }
   // Somebody waits for this peer (0: for every peer), not only for a quorum. So it gets the entries
   // and the read round so far without a standby's delay.

@@ -35,11 +35,6 @@ std::size_t count(const std::map<NodeId, std::size_t>& counts, NodeId node) {
   return it == counts.end() ? 0 : it->second;
 }
 
-Crowding crowding_with(const Catalog& catalog, const Keyspace& keyspace, std::vector<NodeId> owners, NodeId added) {
-  owners.push_back(added);
-  return crowding_of(catalog, keyspace.leader_region, owners);
-}
-
 }  // namespace
 
 bool is_active(const Catalog& catalog, NodeId node) {
@@ -55,6 +50,22 @@ std::vector<NodeId> active_members(const Catalog& catalog) {
   return nodes;
 }
 
+// The same order as by crowding_of(), without computing that for each candidate.
+std::vector<NodeId> least_crowding(const Catalog& catalog, std::string_view leader_region,
+                                   const std::vector<NodeId>& owners, std::vector<NodeId> candidates) {
+  std::erase_if(candidates, [&](NodeId node) { return holds(owners, node); });
+  if (candidates.empty() || !has_regions(catalog)) return candidates;
+  std::map<std::string_view, std::size_t> counts;
+  for (const NodeId owner : owners) counts[region_of(catalog, owner)] += is_active(catalog, owner) ? 1U : 0U;
+  const auto weight = [&](NodeId node) {
+    const std::string& region = region_of(catalog, node);
+    return std::pair(counts[region], region != leader_region);
+  };
+  const auto least = weight(std::ranges::min(candidates, {}, weight));
+  std::erase_if(candidates, [&](NodeId node) { return weight(node) != least; });
+  return candidates;
+}
+
 // Among equals, takes the next node in a rotation that starts at the partition's id. Otherwise the
 // same few nodes could share all their partitions.
 std::vector<NodeId> choose_owners(const Catalog& catalog, const Keyspace& keyspace, PartitionId partition) {
@@ -64,30 +75,17 @@ std::vector<NodeId> choose_owners(const Catalog& catalog, const Keyspace& keyspa
   std::vector<NodeId> owners;
   while (owners.size() < keyspace.copies) {
     const bool leads = owners.empty();
-    const auto least = std::min_element(rest.begin(), rest.end(), [&](NodeId a, NodeId b) {
-      const auto weight = [&](NodeId n) {
-        return std::tuple(crowding_with(catalog, keyspace, owners, n), leads ? count(load.leads, n) : 0,
-                          count(load.owns, n));
-      };
-      return weight(a) < weight(b);
-    });
-    owners.push_back(*least);
-    rest.erase(least);
+    const auto weight = [&](NodeId n) { return std::tuple(leads ? count(load.leads, n) : 0, count(load.owns, n)); };
+    owners.push_back(std::ranges::min(least_crowding(catalog, keyspace.leader_region, owners, rest), {}, weight));
+    std::erase(rest, owners.back());
   }
   return owners;
 }
 
 NodeId choose_another_owner(const Catalog& catalog, const Keyspace& keyspace, const Partition& partition) {
   const Load load = load_of(catalog, Mode::cp);  // `owns` is the same for either mode
-  const auto weight = [&](NodeId node) {
-    return std::tuple(crowding_with(catalog, keyspace, final_owners(partition), node), count(load.owns, node));
-  };
-  NodeId best;
-  for (const NodeId node : active_members(catalog)) {
-    if (holds(final_owners(partition), node)) continue;
-    if (best == NodeId() || weight(node) < weight(best)) best = node;
-  }
-  return best;
+  const auto best = least_crowding(catalog, keyspace.leader_region, final_owners(partition), active_members(catalog));
+  return best.empty() ? NodeId() : std::ranges::min(best, {}, [&](NodeId node) { return count(load.owns, node); });
 }
 
 std::size_t fewest_copies(const Keyspace& keyspace) {

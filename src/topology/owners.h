@@ -10,6 +10,10 @@ namespace rift::topology {
 bool is_active(const Catalog& catalog, NodeId node);
 std::vector<NodeId> active_members(const Catalog& catalog);
 
+// The candidates that would leave `owners` least crowded (regions.h), in their order.
+std::vector<NodeId> least_crowding(const Catalog& catalog, std::string_view leader_region,
+                                   const std::vector<NodeId>& owners, std::vector<NodeId> candidates);
+
 // Chooses the owners of a new partition; the first is its preferred leader. There must be
 // enough active members. Add the partition to the catalog before the next call.
 std::vector<NodeId> choose_owners(const Catalog& catalog, const Keyspace& keyspace, PartitionId partition);

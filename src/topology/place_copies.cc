@@ -1,7 +1,6 @@
 // The part of moves.h that chooses new owners for all partitions of a keyspace.
 #include <algorithm>
 #include <map>
-#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -109,15 +108,12 @@ class Plan {
     return crowding_of(catalog_, leader_region_, owners);
   }
   // 0: every member is an owner.
-  NodeId best_addition(const Nodes& owners, NodeId leaver = NodeId()) {
-    NodeId best;
-    std::pair<Crowding, Load> least;
-    for (const NodeId node : members_) {
-      if (holds(owners, node)) continue;
-      const std::pair weight(crowding(owners, leaver, node), loads_[node]);
-      if (best == NodeId() || weight < least) std::tie(best, least) = std::pair(node, weight);
-    }
-    return best;
+  NodeId best_addition(Nodes owners, NodeId leaver = NodeId()) {
+    Nodes candidates = members_;
+    std::erase(candidates, leaver);
+    std::erase(owners, leaver);
+    const Nodes best = least_crowding(catalog_, leader_region_, owners, std::move(candidates));
+    return best.empty() ? NodeId() : std::ranges::min(best, by_load());
   }
   NodeId most_dispensable(const Nodes& owners) {
     const auto gone = std::find_if(owners.begin(), owners.end(), [&](NodeId node) { return !holds(members_, node); });

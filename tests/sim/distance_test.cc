@@ -171,6 +171,21 @@ TEST_F(Distance, LeadersFollowTheLeaderRegionAndReturnToIt) {
   EXPECT_TRUE(cluster->wait([&] { return leader_region() == "asia"; }, 60s));
 }
 
+// The group commits within us, so a distant replica always trails by hundreds of entries.
+TEST_F(Distance, AReplicaMovesToAnotherRegionUnderSteadyWrites) {
+  start();
+  MUST(cluster->create_keyspace({.name = "busy", .copies = 1, .leader_region = "us"}));
+  const NodeId leader = cluster->owners("busy").front();
+  Administrator administrator(*cluster, [&] { return cluster->ids(); });
+  world.after(2s, [&] { administrator.set_copies("busy", 3, [] {}); });
+  const auto has_three_voters = [](const ReplicaStatus& it) { return it.name == "busy/0" && it.voters.size() == 3; };
+  for (int i = 0; i % 100 != 0 || std::ranges::none_of(cluster->status(leader).replicas, has_three_voters); ++i) {
+    ASSERT_LT(i, 15'000);
+    send(leader.value(), {.keyspace = "busy", .verb = Verb::put});
+    world.run_for(1ms);
+  }
+}
+
 TEST_F(Distance, NothingOfRegionsReachesAnEarlierRelease) {
   make({});
   for (std::uint32_t n = 2; n <= 5; ++n) cluster->node(NodeId(n)).set_protocol(7);

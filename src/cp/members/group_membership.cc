@@ -9,6 +9,14 @@ namespace {
 
 constexpr Duration timing_interval = std::chrono::seconds(10);
 
+// Under steady writes, a peer in another region always trails by the entries that are on their way.
+bool lags_only_by_distance(const Core& core, const raft::PeerStatus& peer) {
+  const Duration round_trip = core.view ? core.view->round_trip(peer.node) : Duration();
+  if (round_trip == Duration() || peer.match == LogIndex()) return false;
+  const Lag lag = core.lag.lag_behind(peer.match);
+  return !lag.is_more && lag.time <= 2 * round_trip + LagMeter::span_time;
+}
+
 }  // namespace
 
 GroupMembership::GroupMembership(Core& core, const OutgoingSnapshots& snapshots, Upkeep& upkeep)
@@ -26,8 +34,10 @@ void GroupMembership::observe(const topology::View& view, Time now) {
 GroupState GroupMembership::state(Time now) const {
   GroupState group{
       .self = core_.options.self, .config = *core_.raft.config(), .last = core_.raft.last_index(), .peers = {}};
-  for (const auto& peer : core_.raft.peers())
-    group.peers.push_back({.node = peer.node, .match = peer.match, .lives = core_.is_active(peer, now)});
+  for (const auto& peer : core_.raft.peers()) {
+    const LogIndex match = lags_only_by_distance(core_, peer) ? group.last : peer.match;
+    group.peers.push_back({.node = peer.node, .match = match, .lives = core_.is_active(peer, now)});
+  }
   return group;
 }
 

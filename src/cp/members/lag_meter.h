@@ -1,6 +1,5 @@
 // LagMeter: measures in time and bytes how far a replica is behind the committed log. Every replica
-// keeps one, so that a new leader can judge its peers at once. Only status reads the results. Part
-// of Core, on the shard's thread.
+// keeps one, so that a new leader can judge its peers at once. Part of Core, on the shard's thread.
 #pragma once
 
 #include <vector>

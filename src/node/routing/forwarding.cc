@@ -165,10 +165,10 @@ bool Router::forward_to_next_owner(OpenRequest& open, const Response& response) 
   const topology::Partition* partition = map_.catalog()->partition(open.partition);
   if (partition == nullptr || open.deadline <= loop_.now().steady) return false;
   const auto owners = nearest_owners(*map_.view(), *partition, open.copy->level);
-  const auto refused = std::find(owners.begin(), owners.end(), open.forwarded_to);
-  const auto next =
-      std::find_if(refused == owners.end() ? refused : std::next(refused), owners.end(),
-                   [this](NodeId owner) { return owner != options_.self && map_.view()->reaches(owner); });
+  open.refused_by.push_back(open.forwarded_to);
+  const auto next = std::ranges::find_if(owners, [&](NodeId owner) {
+    return owner != options_.self && map_.view()->reaches(owner) && !holds(open.refused_by, owner);
+  });
   if (next == owners.end()) return false;
   MARK(env_.recorder, "node.asked_next_owner");
   send_forward(response.id, *next, Request(*open.copy));

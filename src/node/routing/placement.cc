@@ -50,13 +50,13 @@ Result<void> check_one_partition(const topology::Keyspace& keyspace, const topol
               "the keys belong to different partitions; put the same hash tag, such as {tag}, in each key");
 }
 
-}  // namespace
-
 // A scan of an ap keyspace reads one copy by default, whatever the read level of the keyspace.
 Level default_level(const topology::Keyspace& keyspace, Verb verb) {
   if (is_write(verb)) return keyspace.write;
   return keyspace.mode == Mode::ap && verb == Verb::scan ? Level::one : keyspace.read;
 }
+
+}  // namespace
 
 // Without regions no regional level leaves this node, so none reaches an earlier release.
 Result<Level> level_of(const topology::Catalog& catalog, const topology::Keyspace& keyspace, const Request& request) {

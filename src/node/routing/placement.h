@@ -10,7 +10,6 @@ namespace rift::node {
 // Errors: invalid (this kind of keyspace does not serve the request, or its keys belong to several
 // partitions), unknown_keyspace (it names a partition that the map does not have).
 Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspace, const Request& request);
-Level default_level(const topology::Keyspace& keyspace, Verb verb);
 
 // The level at which the request runs. Fails if the keyspace does not offer it.
 Result<Level> level_of(const topology::Catalog& catalog, const topology::Keyspace& keyspace, const Request& request);

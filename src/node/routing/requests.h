@@ -43,6 +43,7 @@ struct OpenRequest {
   bool skips_greeting = false;  // a watch from a peer: its first answer would tell nothing new
   Teaching teaching{};          // guarantees that its keyspace gives up; every receipt names them
   Arrival arrival{};
+  std::vector<NodeId> refused_by{};  // ap: the owners that have done nothing
 };
 
 class Requests {
