@@ -34,6 +34,7 @@ nav:
       - Comparing other stores: guides/other-stores.md
       - Your application on your database: guides/your-database.md
       - Running a cluster: guides/operate.md
+      - Regions: guides/regions.md
       - Containers: guides/containers.md
       - Sizing: guides/sizing.md
       - Upgrading: guides/upgrade.md
@@ -58,7 +59,7 @@ nav:
   - Fault injection:
       - The lab: reference/lab.md
       - Experiments: reference/experiments.md
-      - Explore and shrink: reference/search.md
+      - Sweep, explore and shrink: reference/search.md
       - Packets and proxies: reference/networks.md
       - Verdicts: reference/verdicts.md
       - Histories: reference/history.md

@@ -62,13 +62,15 @@ groups:
         annotations:
           summary: "Connections between running nodes keep breaking."
           remedy: "Run `rift doctor`, and check any proxy or firewall between the nodes."
-      # Raise the limit if your nodes are farther apart.
+      # Raise the limit if your nodes are farther apart, or give them regions.
       - alert: RiftLinkSlow
-        expr: max by (job) (quantile_over_time(0.9, rift_link_round_trip_seconds[5m])) > 0.1
+        expr: >-
+          max by (job) (quantile_over_time(0.9, rift_link_round_trip_seconds{cross_region=""}[5m])) > 0.1
+            or max by (job) (quantile_over_time(0.9, rift_link_round_trip_seconds[5m])) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "On a link between nodes, at least a tenth of the round trips take more than 100 ms."
+          summary: "On a link between nodes, at least a tenth of the round trips take more than 100 ms, or 1 s between regions."
           remedy: "Find the link in rift_link_round_trip_seconds, and check it for congestion and packet loss."
       # The leader may run an earlier release, whose metrics have no partition_name.
       - alert: RiftNoLeader
@@ -156,8 +158,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects writes to ap keyspaces because of clock skew."
           remedy: "Synchronize the node's clock with chrony or systemd-timesyncd."
+      # A request may cross regions twice, and the histogram's buckets may overstate that 2.5 times.
       - alert: RiftSlowRequests
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(rift_request_duration_seconds_bucket[5m]))) > 0.25
+        expr: >-
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(rift_request_duration_seconds_bucket[5m]))) > 0.25
+            unless histogram_quantile(0.99, sum by (job, instance, le) (rate(rift_request_duration_seconds_bucket[5m])))
+              < on (job) group_left 0.25 + 5 * max by (job) (rift_link_round_trip_seconds{cross_region="true"})
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -251,6 +251,18 @@ TEST_F(CompatCluster, AFolderWithLargeCollectionsAndItsBackupOpenWhole) {
   EXPECT_EQ(restored.exit, 0) << restored.out << restored.err;
 }
 
+// The nodes were labelled, and killed after the backup.
+TEST_F(CompatCluster, AFolderWithRegionsAndItsBackupOpenWhole) {
+  using ::testing::ContainsRegex;
+  open(baseline_path("cluster.tar.xz", "94cd4ea"));
+  ASSERT_EQ(run({"get", "--ks", "bank", "a", "--deadline", "20s"}).out, "1\n");
+  EXPECT_EQ(run({"get", "--ks", "carts", "k", "--deadline", "20s"}).out, "milk\n");
+  EXPECT_THAT(run({"members", "list"}).out, ContainsRegex("n1 +us .*n2 +eu .*n3 +asia "));
+  ASSERT_EQ(run({"backup", "restore", folder().path() + "/backup", "--ks", "bank", "--as", "again"}).exit, 0);
+  EXPECT_THAT(run({"keyspace", "ls"}).out,
+              ContainsRegex("again .*leaders in eu.bank .*leaders in eu.carts .*local_majority +each_majority"));
+}
+
 // The nodes were restarted after `large` was written, and killed after the other writes.
 TEST_F(CompatCluster, AFolderWithAJournalAndBlobFilesOpensWhole) {
   open(baseline_path("cluster.tar.xz", "de383dd"));

@@ -89,6 +89,11 @@ def test_every_block_does_what_its_comments_claim(page: str, tmp_path: Path) -> 
     paste((TOP / page).read_text(), tmp_path)
 
 
+def test_the_regions_guide_works_on_one_machine(tmp_path: Path) -> None:
+    section = (TOP / "docs/guides/regions.md").read_text().split("\n## ")[1]
+    paste(f"```sh\nPATH=$PWD/build/release:$PATH\n```\n{section}", tmp_path)
+
+
 @pytest.mark.parametrize(
     "line", ["false", "true # exit 2", "echo NOT DONE # DONE", 'echo 100 # prints "10"', 'echo a # shows "a" and "b"']
 )

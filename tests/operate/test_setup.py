@@ -236,3 +236,13 @@ def test_an_invitation_needs_the_ca_of_the_cluster(first: Shell) -> None:
     shutil.rmtree(first.folder / "e1/ca")
     first("certs init --ca e1/ca")
     assert "is not the CA" in first.refused("invite n3 --etc e1")
+
+
+def test_a_machine_joins_a_cluster_with_regions_only_with_a_region(first: Shell) -> None:
+    first("members label n1 --region us")
+    join = f"join token {flags(2)}"
+    assert "lowercase" in first.refused(f"{join} --region EU")
+    assert "node.region" in first.refused(join)
+    first(f"{join} --region eu")
+    assert [member["region"] for member in first.json("members list")["members"]] == ["us", "eu"]
+    assert "node.region is 'EU'" in first.refused("serve --config e2/node.toml --region EU", 1)
