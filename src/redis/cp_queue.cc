@@ -8,6 +8,7 @@
 #include "redis/commit.h"
 #include "redis/limits.h"
 #include "redis/shared.h"
+#include "topology/regions.h"
 
 namespace rift::redis {
 namespace {
@@ -258,7 +259,12 @@ void CpQueue::on_txn(Group& group, const Response& response) {
 }
 
 void CpQueue::on_conflict(Group& group) {
-  if (group.is_bulk && ++conflicts_ >= conflicts_before_claim) claim(conflicts_ * claim_per_conflict);
+  // Far from the leader, a claim must outlast the next attempt. Few attempts fit into a command's
+  // time, so a slow one counts twice.
+  const Duration attempt = topology::has_regions(*shared_.catalog) ? store_.now().steady - group_began_ : Duration();
+  if (group.is_bulk) conflicts_ += attempt > claim_per_conflict ? 2 : 1;
+  if (group.is_bulk && conflicts_ >= conflicts_before_claim)
+    claim(std::max(conflicts_ * claim_per_conflict, 2 * attempt));
   put_back(group, Reply::error("REFUSED nothing was changed: the command repeatedly conflicted with writes to the same "
                                "keys through other nodes"));
 }

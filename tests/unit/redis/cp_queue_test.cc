@@ -246,6 +246,26 @@ TEST_F(RedisOnCp, ALoserClaimsThePartitionAndPublishesOnlyOnce) {
   EXPECT_EQ(ask(b, "", seconds(1)), "+OK") << "a claim expires";
 }
 
+TEST_F(RedisOnCp, AClaimFromAFarRegionOutlastsTheNextAttempt) {
+  auto map = MUST(topology::found({1, 2}, {{NodeId(1), "a:1", "a:2", {}}}));
+  map = MUST(topology::create_keyspace(map, {.name = "bank", .redis_db = 0}));
+  map.members.at(NodeId(1)).region = "asia";
+  map.epoch = MapEpoch(100);
+  gateway.on_map(std::make_shared<const topology::Catalog>(map), {}, true);
+  const Duration one_way = std::chrono::milliseconds(150);
+  Claims at_leader;
+  intercept = [&](const Request& request) {
+    now.steady += one_way;
+    for (const Publication& claim : std::exchange(published, {})) at_leader.receive(claim.message, now.steady);
+    if (at_leader.free_at(request.partition, UINT64_MAX) <= now.steady) write_behind_its_back("n", "7");
+    now.steady += one_way;
+    return std::nullopt;
+  };
+  const Time begun = now.steady;
+  EXPECT_EQ(ask(a, "incr n"), ":8");
+  EXPECT_EQ(now.steady - begun, 8 * one_way) << "two attempts, each with a read and a txn";
+}
+
 TEST_F(RedisOnCp, ABlockedPopGetsALaterElementUnlessItsClientHasGone) {
   EXPECT_EQ(ask(a, "blpop q 0.5", seconds(1)), "*-1");
   EXPECT_EQ(ask(a, "blpop q 0", seconds(5)), "");
