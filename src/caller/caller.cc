@@ -58,6 +58,7 @@ Nature nature_of(const Request& request, Mode mode, bool deduplicate) {
 Level level_in_effect(const Request& request, const topology::Keyspace& keyspace) {
   if (request.max_staleness > Duration::zero()) return Level::majority;
   if (request.level != Level::unspecified) return request.level;
+  if (request.verb == Verb::scan && keyspace.mode == Mode::ap) return Level::one;
   return is_write(request.verb) ? keyspace.write : keyspace.read;
 }
 

@@ -121,5 +121,6 @@ def test_only_other_levels_leave_a_region_that_is_down(cluster: Cluster, rift: S
     with pytest.raises(riftkv.NotDone):
         carts.put("stays", "v", deadline=1)
     assert "in region asia" in rift.refused("put --ks carts stays v --region asia --deadline 2s")
+    assert not list(carts.scan("stays"))
     assert not carts.get("stays", level=Level.MAJORITY)
     assert receipt(rift, "get --ks carts stays --region asia -c majority")["region"] != "asia"

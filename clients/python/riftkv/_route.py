@@ -12,7 +12,7 @@ class Route:
         self._nodes = nodes
         is_read, is_ap = operation.WhichOneof("verb") in READS, keyspace.mode == admin.MODE_AP
         default = (keyspace.regional_read or keyspace.read) if is_read else (keyspace.regional_write or keyspace.write)
-        level = operation.level or default
+        level = operation.level or (kv.LEVEL_ONE if is_ap and operation.HasField("scan") else default)
         #: In another region, LOCAL_MAJORITY would mean other replicas, and miss this client's writes.
         self.is_confined = nodes.has_region and is_ap and level == kv.LEVEL_LOCAL_MAJORITY
         prefers_region = nodes.has_region and (is_ap or (is_read and level != kv.LEVEL_ALL))

@@ -140,6 +140,15 @@ TEST(CallerRegions, ALeaderInTheOwnRegionComesBeforeItsFollowers) {
   EXPECT_EQ(w.sent().node, NodeId(1));
 }
 
+TEST(CallerRegions, AnApScanIgnoresALocalDefault) {
+  World w({.region = "eu"});
+  const auto map = continents({1});
+  map->keyspaces.at("carts").read = Level::local_majority;
+  w.caller.observe(map, w.now);
+  w.caller.submit(RequestId(1), {.keyspace = "carts", .verb = Verb::scan, .operands = Operands{.keys_max = 1}}, w.now);
+  EXPECT_EQ(w.sent().node, NodeId(1));
+}
+
 TEST(CallerRegions, TheFirstMapDecidesEvenIfTheLabelsComeLater) {
   World w({}, false);
   const auto half_labelled = continents({1, 4, 7}, 9);
