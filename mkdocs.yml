@@ -77,6 +77,7 @@ nav:
       - ap repair: design/ap-repair.md
       - Storage: design/storage.md
       - Recovery: design/recovery.md
+      - Regions: design/regions.md
       - Network: design/network.md
       - Redis port: design/redis.md
       - Test harness: design/harness.md
