@@ -369,6 +369,7 @@ Result<void> read_all(Table& table, Experiment& experiment) {
         fmt::format("the experiment has more than {} nodes, including those that join later", nodes_max));
   std::stable_sort(experiment.steps.begin(), experiment.steps.end(),
                    [](const Step& a, const Step& b) { return a.at < b.at; });
+  if (!experiment.steps.empty()) experiment.calm += experiment.failover_allowance();
   // A fault without an end lasts for 10 s.
   Duration last = std::chrono::seconds(10);
   for (const Step& step : experiment.steps)

@@ -11,7 +11,7 @@ from clusters import Shell, cluster_up, eventually
 def seconds_of_a_write_to_all_regions(rift: Shell) -> float:
     def attempt() -> float:
         begin = time.monotonic()
-        is_done = rift.attempt("put carts k v --level each_majority --via n1").returncode == 0
+        is_done = rift.attempt("put k v --ks carts --level each_majority --via n1").returncode == 0
         return time.monotonic() - begin if is_done else 0
 
     return eventually(attempt, "the regions are connected")
@@ -20,9 +20,9 @@ def seconds_of_a_write_to_all_regions(rift: Shell) -> float:
 def test_the_round_trips_survive_a_heal_and_a_restart() -> None:
     with cluster_up("--regions home=2,far=1 --round-trip 300ms") as cluster:
         rift = cluster.rift
-        rift("put bank k v --via n3")
+        rift("put k v --ks bank --via n3")
         assert rift.json("net cut far / rest")["groups"] == "{n3} {n1 n2}"
-        rift("put carts k v --via n3")
+        rift("put k v --ks carts --via n3")
         rift("net heal")
         assert seconds_of_a_write_to_all_regions(rift) >= 0.3
         assert {link["pieces_slowed"] for link in rift.json("net show")["links"]} == {"0"}
@@ -31,12 +31,12 @@ def test_the_round_trips_survive_a_heal_and_a_restart() -> None:
         delayed = {(link["from"], link["to"]) for link in rift.json("net show")["links"] if link["delay_ms"]}
         assert delayed == {("n1", "n3"), ("n2", "n3")}
         assert seconds_of_a_write_to_all_regions(rift) >= 0.4
-        assert "home, far" in rift.refused("cluster kill mars")
+        assert "home, far" in rift.refused("cluster kill mars", 1)
         rift("cluster kill home")
         assert [node["state"] for node in rift.json("cluster status")["nodes"]] == ["stopped", "stopped", "running"]
 
         rift("cluster down")
-        assert "with other regions" in rift.refused("cluster up --regions")
+        assert "with other regions" in rift.refused("cluster up --regions", 1)
         assert [node["region"] for node in rift.json("cluster up")["nodes"]] == ["home", "home", "far"]
         assert "home.far 300 ms" in rift("cluster status")
         assert seconds_of_a_write_to_all_regions(rift) >= 0.3
@@ -44,7 +44,7 @@ def test_the_round_trips_survive_a_heal_and_a_restart() -> None:
 
 def test_wrong_regions_start_nothing(tmp_path: Path) -> None:
     rift = Shell(tmp_path)
-    assert "at least 3 nodes" in rift.refused("cluster up --regions --nodes 2")
-    assert "--round-trip us.mars=" in rift.refused("cluster up --regions us,mars")
-    assert "--regions" in rift.refused("cluster up --round-trip 1ms")
+    assert "at least 3 nodes" in rift.refused("cluster up --regions --nodes 2", 1)
+    assert "--round-trip us.mars=" in rift.refused("cluster up --regions us,mars", 1)
+    assert "--regions" in rift.refused("cluster up --round-trip 1ms", 1)
     assert not list(tmp_path.iterdir())

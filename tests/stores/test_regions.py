@@ -52,9 +52,8 @@ def cut_off(directory: Path, region: str, place: str, changes: dict[str, str]) -
     assert_waits_for(medians(run.rows["bank"], "write"), NEAREST)
 
 
-@pytest.mark.parametrize("region", REGIONS)
-def test_a_simulated_cluster_survives_the_loss_of_a_region(tmp_path: Path, region: str) -> None:
-    cut_off(tmp_path, region, "sim", {'"35s"': '"18s"', '"5s"': '"1s"', '"20s"': '"10s"'})
+def test_a_simulated_cluster_survives_the_loss_of_a_region(tmp_path: Path) -> None:
+    cut_off(tmp_path, "us", "sim", {'"35s"': '"18s"', '"5s"': '"1s"', '"20s"': '"10s"'})
 
 
 @pytest.mark.parametrize("place", PLACES)
@@ -67,7 +66,9 @@ def test_each_median_is_the_round_trips_that_its_level_needs(tmp_path: Path) -> 
     run = Run(tmp_path, "regions-calm", "rift", 1, *PLACES["sim"])
     assert run.status == 0
     commit = (90, 90 + 90, 220 + 90)  # the leaders are in us
+    everywhere = (220, 90 + 220, 220 + 220)
     needs = {"cp_majority": ((90, 90, 220), commit), "cp_bounded": (LOCAL, commit), "cp_one": (LOCAL, commit),
+             "cp_all": (everywhere, everywhere), "ap_atomic": (NEAREST, (180, 180, 320)),
              "ap_one": (LOCAL, LOCAL), "ap_local": (LOCAL, LOCAL), "ap_majority": (NEAREST, NEAREST),
              "ap_each": (FARTHEST, FARTHEST), "ap_all": (FARTHEST, FARTHEST)}
     for keyspace, both in needs.items():

@@ -131,14 +131,14 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
     // other nodes to run.
     founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
     TRY(admin::wait_until_ready(founded.endpoints));
-    if (is_new && !options.geography.empty()) {
-      TRY(create_regional_keyspaces(founded.endpoints.front(), options.geography));
-      TRY(admin::wait_until_ready(founded.endpoints));
-    }
     for (const NodeId node : admin::wait_until_connected(founded.endpoints)) {
       founded.left_out.push_back(
           fmt::format("{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log",
                       to_string(node), plan.dir));
+    }
+    if (is_new && !options.geography.empty()) {
+      TRY(create_regional_keyspaces(founded.endpoints.front(), options.geography));
+      TRY(admin::wait_until_ready(founded.endpoints));
     }
     starting.reset();
     return {};

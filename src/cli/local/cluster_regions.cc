@@ -18,7 +18,7 @@ Result<void> create_regional_keyspaces(const std::string& endpoint, const chaos:
   std::uint32_t three_in_each = 0;
   for (const auto& region : geography.regions)
     three_in_each += std::min(static_cast<std::uint32_t>(region.nodes.size()), 3U);
-  AdminClient admin(endpoint);
+  AdminClient admin(endpoint, std::chrono::seconds(20));
   TRY(admin.create_keyspace({.name = "bank",
                              .mode = Mode::cp,
                              .copies = std::min(three_in_each, 3U),

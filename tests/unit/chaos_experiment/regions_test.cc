@@ -18,6 +18,7 @@ TEST(Regions, DecideTheSizeAndTheLimitsOfAnExperiment) {
   EXPECT_EQ(made.nodes, 3U);
   EXPECT_THAT(explain(made), testing::HasSubstr("us: n1 n3; eu: n2 n4\nround trip us.eu 100 ms"));
   EXPECT_EQ(made.loads.front().shape.timeout, std::chrono::milliseconds(1400));
+  EXPECT_EQ(parsed(atlantic + "step = [{at = '1s', kill = 'eu'}]").length, std::chrono::seconds(22));
   EXPECT_EQ(made.grace(), std::chrono::milliseconds(3500));
   EXPECT_EQ(made.demands.at("bank").answered_within, std::chrono::milliseconds(3500));
   EXPECT_EQ(made.demands.at("carts").answered_within, std::chrono::seconds(11));
