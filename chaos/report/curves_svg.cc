@@ -88,7 +88,7 @@ class SweepPicture {
     }
   }
 
-  // A name has the level only where one run uses several, so that a curve can follow a varied level.
+  // A name has the level only where one run uses several, so a curve can follow a varied level.
   void collect_curves() {
     std::set<std::string> with_levels;
     for (const SweptPoint& point : sweep_.points) {

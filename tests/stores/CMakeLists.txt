@@ -3,6 +3,7 @@
 if(NOT RIFT_SANITIZE)
   rift_pytest(stores.stage test_stage.py SECONDS 60)
   rift_pytest(stores.application test_application.py SECONDS 20)
+  rift_pytest(stores.sweep test_sweep.py SECONDS 15)
   rift_pytest(stores.packets "test_packets.py;-k;not demo" SECONDS 45)
   rift_pytest(nightly.packets "test_packets.py;-k;demo" ALONE)
   rift_entry(stores.go ALONE LONG COMMAND "${CMAKE_SOURCE_DIR}/scripts/stores" check)
