@@ -8,9 +8,9 @@ from statistics import mean
 
 from regions_model import ROUND_TRIPS, Case
 
-WIDTH, HEIGHT = 1120, 720
+WIDTH, HEIGHT = 1280, 720
 LEFT, TOP, BOTTOM = 80, 110, 620  # of the plot
-ZERO, LAST = 365, 785  # the ends of the staleness axis; the labels stand on both sides of it
+ZERO, LAST = 410, 915  # the ends of the staleness axis; the labels stand on both sides of it
 LABEL_HEIGHT = 44
 COLOURS = {"cp": "#0072b2", "ap": "#c44e00"}
 STYLE = ("text{font:15px Helvetica,Arial,sans-serif;fill:#444}.title{font-size:26px;fill:#111}.name{font-size:17px}"
@@ -82,7 +82,9 @@ class Plot:
         for share in self.shares:
             parts += [line(f"M{self.x(share)} {TOP}V{BOTTOM}", "#00000014"),
                       text(self.x(share), BOTTOM + 28, f"{share} %", "middle")]
-        return parts
+        return parts + [f'<circle cx="{ZERO}" cy="{BOTTOM}" r="11" fill="#fff" stroke="#444" stroke-dasharray="3 3"/>',
+                        text(ZERO - 30, BOTTOM - 3, "Always fresh, and local", "name end"),
+                        text(ZERO - 30, BOTTOM + 15, "impossible for any store", "end")]
 
     def labels(self, marks: list[Mark], x: int, style: str) -> list[str]:
         marks = sorted(marks, key=lambda mark: -mark.total_ms)

@@ -77,7 +77,7 @@ def test_an_anomaly_must_show_at_every_point_unless_only_promises_count() -> Non
 @pytest.mark.parametrize("words, message", [
     ("load.1.level=one,mojority", "did you mean 'majority'"), ("seed=1,2", "--seeds"), ("set.x=1", "no parameter 'x'"),
     ("nodes=3 --region mars", "no region 'mars'"), ("nodes=3..9 --seeds 1000", "fewer"),
-    ("nodes=3 --vary length=9s --vary tokens=true", "one or two")])
+    ("nodes=3 --vary length=9s --vary tokens=true", "one or two"), ("title=\x1b", "cannot be printed")])
 def test_a_mistake_stops_it_before_the_first_run(words: str, message: str) -> None:
     done = sweep("--vary", *words.split())
     assert done.returncode == 1 and message in done.stderr and not Path("rift-sweep").exists()

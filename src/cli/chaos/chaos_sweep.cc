@@ -45,6 +45,8 @@ Result<std::vector<chaos::search::Variation>> read_variations(const SweepOptions
   std::vector<chaos::search::Variation> variations;
   std::uint64_t count = options.seeds;
   for (const std::string& text : options.variations) {
+    if (chaos::report::printable(text, text.size()) != text)
+      return rift::fail(Code::invalid, "--vary has a character that cannot be printed; remove it");
     variations.push_back(TRY(chaos::search::parse_variation(text)));
     TRY(check_varied_name(variations.back().name, runs));
     count *= variations.back().values.size();
