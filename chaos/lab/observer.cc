@@ -67,7 +67,9 @@ void Observer::on_end(Ended ended) {
   const bool is_older = scene_.healed && ended.op.invoke < *scene_.healed;
   const Situation& situation = is_older ? before_heal_ : scene_.desk.situation;
   const fault::Nodes& owners = topology::place(keyspace, ended.op.key).owners;
-  ended.met_election = ended.op.invoke <= elections_[keyspace.name].end && ended.request.level != Level::all &&
+  // A new leader needs a round trip to be known everywhere, and to commit its first entry.
+  ended.met_election = ended.op.invoke - situation.geography.longest_round_trip() <= elections_[keyspace.name].end &&
+                       ended.request.level != Level::all &&
                        2 * situation.reached_by(ended.op.node, owners).size() > owners.size();
   scene_.lanes.add({keyspace.name, ended.op.node}, ended.op.complete, mark_of(ended, situation),
                    [&] { return explain(ended, {.mode = keyspace.mode, .owners = owners, .situation = situation}); });
@@ -77,7 +79,9 @@ void Observer::on_end(Ended ended) {
   measures_.note(ended.op, scene_);
   const bool is_calm =
       scene_.bands.empty() || ended.op.invoke - aftermath > scene_.bands.back().to.value_or(Time::max());
-  if (is_calm) backoff_.note(ended.op.complete - ended.op.invoke > slow_after(situation));
+  // With regions, a request may time out before it counts as slow.
+  const Duration limit = history::is_answered(ended.op) ? slow_after(situation) : slow_answer;
+  if (is_calm) backoff_.note(ended.op.complete - ended.op.invoke > limit);
   if (options_.on_end) options_.on_end(ended.op);
 }
 

@@ -219,8 +219,7 @@ bool Scene::do_copies_agree() const {
 }
 
 std::string state_in_words(const Scene& scene) {
-  if (!scene.desk.situation.is_whole() || !scene.healed)
-    return report::capitalized(in_words(scene.desk.situation)) + ".";
+  if (!scene.desk.situation.is_whole() || !scene.healed) return as_sentence(scene.desk.situation);
   if (!scene.agreed_after) return "Healed. The replicas are catching up.";
   return fmt::format("All replicas converged {} after the heal.", report::in_seconds(*scene.agreed_after));
 }

@@ -172,4 +172,11 @@ std::string in_words(const Situation& situation) {
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
+std::string as_sentence(const Situation& situation) {
+  const std::string words = in_words(situation) + ".";
+  const std::string first = words.substr(0, words.find_first_of(" ,"));
+  return std::ranges::count(situation.geography.regions, first, &fault::Region::name) > 0 ? words
+                                                                                          : report::capitalized(words);
+}
+
 }  // namespace rift::chaos::lab

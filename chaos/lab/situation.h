@@ -42,5 +42,6 @@ std::string where_of(const fault::Fault& fault);
 std::string in_words(const fault::Fault& fault, const fault::Geography& geography = {});
 // "n1 and n2 are cut off", or "5 nodes, all connected".
 std::string in_words(const Situation& situation);
+std::string as_sentence(const Situation& situation);  // names keep their small letters
 
 }  // namespace rift::chaos::lab

@@ -86,7 +86,7 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
     return "ALL needs every replica, so one unreachable node blocks these requests on both sides of a network "
            "partition.";
   if (is_at(Level::each_majority, ended, around))
-    return "EACH_MAJORITY needs a majority in every region, so a single region can block these requests.";
+    return "A single region can block EACH_MAJORITY. LOCAL_MAJORITY needs no other region, but allows stale reads.";
   if (is_at(Level::local_majority, ended, around))
     return "LOCAL_MAJORITY counts only the replicas in the region of " + node + ". Other regions cannot stand in.";
   return "Without a quorum, " + node +

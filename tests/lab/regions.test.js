@@ -37,7 +37,7 @@ test("levels cost round trips, a click cuts a cable or a region, and a link keep
   await inspect(page, "regions-calm");
 
   await page.locator("#cable-virginia-sydney .tag").click();
-  await shows(page, "#title", /^Virginia cannot reach sydney/);
+  await shows(page, "#title", /^virginia cannot reach sydney/);
   await goTo(page, 10);
   await page.locator("#row-carts-sydney").click();
   await shows(page, "#explanation", /0 of 3 replicas in virginia, .* EACH_MAJORITY needs a majority in each region/);
@@ -45,12 +45,12 @@ test("levels cost round trips, a click cuts a cable or a region, and a link keep
   await keyOn(page, "#cable-virginia-sydney");
   await shows(page, "#title", /^Healed/);
   await page.locator("#region-frankfurt .tag").click();
-  await shows(page, "#title", /^Frankfurt is cut off/);
+  await shows(page, "#title", /^frankfurt is cut off/);
   await goTo(page, 16);
   assert.equal(await page.locator(".cable.cut").count(), 2);
   await assertMedians(page, "virginia", [200, 200, 0]); // the majority now needs Sydney
 
-  const phone = await openPage(t, url + new URL(page.url()).hash, { viewport: { width: 390, height: 844 }, colorScheme: "dark" }, /^Frankfurt is cut off/);
+  const phone = await openPage(t, url + new URL(page.url()).hash, { viewport: { width: 390, height: 844 }, colorScheme: "dark" }, /^frankfurt is cut off/);
   await settled(phone.page);
   assert.equal(await phone.page.locator("#digest").textContent(), await page.locator("#digest").textContent());
   await inspect(phone.page, "regions-phone");
@@ -97,7 +97,7 @@ test("the lab shows the regions of a running cluster, and the cuts of a shell", 
   const { page, close } = await openPage(t, lab.url);
   await shows(page, "#latency tr", /^asia(<?\d+ ms){4}$/);
   shell(`rift net cut asia / rest --dir ${cwd}/c`, cwd);
-  await shows(page, "#title", /^Asia is cut off/);
+  await shows(page, "#title", /^asia is cut off/);
   await shows(page, "#latency tr", /^asia––(<?\d+ ms){2}$/);
   await inspect(page, "regions-real");
   await page.locator("#region-asia .tag").click();

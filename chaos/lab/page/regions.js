@@ -10,6 +10,7 @@ import { between } from "./geometry.js";
 /** @typedef {import("./geometry.js").Point} Point */
 /** @typedef {(element: SVGGElement, action: () => unknown) => SVGGElement} Pressable */
 
+const nameLettersMax = 14;
 const verbs = /** @type {const} */ (["read", "write"]);
 /** @type {(() => void)[]} */
 const painters = [];
@@ -74,7 +75,8 @@ function makeRegion(region, { x, y }, pressable) {
   const { name, nodes } = region;
   const outward = () => linksBetween(nodes, scene.nodes.map((it) => it.name).filter((it) => !nodes.includes(it)));
   const r = radiusOf(region);
-  const area = svg("g", { id: `region-${name}` }, svg("circle", { cx: x, cy: y, r }), makeTag(name, { x, y: y + r + 4 }));
+  const short = name.length > nameLettersMax ? `${name.slice(0, nameLettersMax - 1)}…` : name;
+  const area = svg("g", { id: `region-${name}` }, svg("circle", { cx: x, cy: y, r }), makeTag(short, { x, y: y + r + 4 }));
   painters.push(() => {
     const isCut = outward().state === "cut";
     set(area, { class: isCut ? "region cut" : "region", "aria-label": `${isCut ? "Reconnect" : "Cut off"} ${name}` });

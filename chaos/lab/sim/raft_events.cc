@@ -131,9 +131,10 @@ void RaftEvents::tell_elected(NodeId node) {
 
 void RaftEvents::tell_step_down(NodeId node, const State& before) {
   const Term term = states_.at(node).term;
-  const std::string why = term > before.term
-                              ? fmt::format("learns of term {}", term.value())
-                              : "has not heard from a majority for " + report::in_seconds(limits::election_timeout_min);
+  const std::string why = term > before.term ? fmt::format("learns of term {}", term.value())
+                                             : "has not heard from a majority for " +
+                                                   report::in_seconds(limits::election_timeout_min) +
+                                                   (situation_.geography.empty() ? "" : " and a round trip");
   const auto held = entries_.held_by(node);
   tell("step-down", fmt::format("The leader {} {}, so it steps down.{}", to_string(node), why,
                                 held.empty() ? "" : " Its log ends with the uncommitted " + entries_words(held) + "."));

@@ -6,7 +6,6 @@
 #include "base/node_list.h"
 #include "chaos/experiment/file.h"
 #include "chaos/lab/sim/raft_json.h"
-#include "chaos/report/words.h"
 #include "history/lines.h"
 
 namespace rift::chaos::lab {
@@ -155,9 +154,8 @@ void Simulation::take_desk() {
   const bool is_new_situation = desk.situation != before.situation;
   if (raft_ && is_new_situation) {
     const Situation& situation = injector_.situation();
-    raft_->events.note_situation(
-        situation, situation.is_whole() ? "All faults are healed." : report::capitalized(in_words(situation)) + ".",
-        now());
+    raft_->events.note_situation(situation, situation.is_whole() ? "All faults are healed." : as_sentence(situation),
+                                 now());
   }
   if (desk.settings != before.settings || is_new_situation) next_instant();
   journal_.note(desk.settings, now());

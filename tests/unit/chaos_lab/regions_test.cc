@@ -50,7 +50,7 @@ TEST(LabRegions, ARegionalLevelIsExplainedByItsOwnQuorums) {
   EXPECT_THAT(local.moral, HasSubstr("Other regions cannot stand in"));
   const Why each = why_n9_refuses(Level::each_majority, two_down);
   EXPECT_THAT(each.arithmetic, HasSubstr("3 of 3 replicas in virginia, 3 of 3 in frankfurt and 1 of 3 in sydney"));
-  EXPECT_THAT(each.moral, HasSubstr("EACH_MAJORITY needs"));
+  EXPECT_THAT(each.moral, HasSubstr("A single region can block"));
 
   two_down.geography = {};
   const Why plain = why_n9_refuses(Level::local_majority, two_down);
