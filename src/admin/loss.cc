@@ -10,6 +10,8 @@
 #include "admin/members.h"
 #include "base/node_list.h"
 #include "health/replica_state.h"
+#include "topology/owners.h"
+#include "topology/regions.h"
 
 namespace rift::admin {
 namespace {
@@ -164,7 +166,12 @@ void note_fallback_writes(const Survey& survey, const Group& group, LossPlan& pl
     plan.consequences.push_back(std::move(line));
 }
 
-std::string restore_advice(const Group& group) {
+std::string restore_advice(const Survey& survey, const Group& group, const GroupReports& reports) {
+  const Nodes active = topology::active_members(survey.catalog);
+  const std::size_t left = active.size() - reports.count_lost(active);
+  if (topology::has_regions(survey.catalog) && left < survey.catalog.find(group.keyspace)->copies)
+    return fmt::format("add nodes and rebalance, or run `rift keyspace alter {} --replication-factor {}`",
+                       group.keyspace, left);
   return fmt::format("`rift keyspace rebalance {}` restores the replication factor", group.keyspace);
 }
 
@@ -180,10 +187,10 @@ void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
     return;
   }
   if (lost_next > 0) {
-    plan.consequences.push_back(
-        next.empty()
-            ? group.name + ": the move is aborted, because all its target nodes are lost"
-            : fmt::format("{}: the move restarts, to {} only; {}", group.name, names_of(next), restore_advice(group)));
+    plan.consequences.push_back(next.empty()
+                                    ? group.name + ": the move is aborted, because all its target nodes are lost"
+                                    : fmt::format("{}: the move restarts, to {} only; {}", group.name, names_of(next),
+                                                  restore_advice(survey, group, reports)));
   }
   if (lost == 0) return note_fallback_writes(survey, group, plan);
   const std::size_t left = reports.count_owners_heard();
@@ -196,7 +203,7 @@ void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
       fmt::format("{}: {} of {} replicas are left{}, and quorums will count only the survivors; writes stored only on "
                   "{} are lost{}",
                   group.name, left, group.owners.size(), reports.aside(), names_of(plan.loss.lost),
-                  next.empty() ? "; " + restore_advice(group) : ""));
+                  next.empty() ? "; " + restore_advice(survey, group, reports) : ""));
 }
 
 std::string what_is_left(const Group& group, const GroupReports& reports, const Nodes& voters) {

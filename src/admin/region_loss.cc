@@ -1,6 +1,7 @@
 #include "admin/region_loss.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -21,6 +22,12 @@ class RegionLoss {
       : survey_(survey), keyspace_(keyspace), regions_left_(labelled_members(survey.catalog)) {
     regions_left_.erase(region);
     for (const auto& [name, nodes] : regions_left_) left_.insert(left_.end(), nodes.begin(), nodes.end());
+    for (const NodeId node : left_) {
+      Nodes reached = left_;
+      std::erase_if(reached, [&](NodeId other) { return !survey.are_connected(node, other); });
+      present_.emplace(topology::region_of(survey.catalog, node), std::move(reached));
+      healthy_.emplace(topology::region_of(survey.catalog, node), left_);
+    }
     for (const Group& group : survey.groups) {
       if (group.keyspace == keyspace.name) examine(group);
     }
@@ -36,7 +43,8 @@ class RegionLoss {
 
   std::string remedy(const topology::Keyspace& rebalanced) const {
     if (survives_as_placed(keyspace_))
-      return is_moving_ ? "let the replicas finish moving; see rift status" : "bring the unavailable replicas back";
+      return is_moving_ ? "let the replicas finish moving; see rift status"
+                        : "bring back the replicas that are down or cut off";
     const std::string alter = "rift keyspace alter " + keyspace_.name;
     const auto needs_all_regions = [](Level level) { return is_weaker(Level::majority, level); };
     if (needs_all_regions(keyspace_.read) || needs_all_regions(keyspace_.write))
@@ -52,12 +60,15 @@ class RegionLoss {
 
  private:
   using Nodes = std::vector<NodeId>;
+  // For the nodes that are left: the region, and the nodes that a request from there can reach.
+  using Origins = std::set<std::pair<std::string, Nodes>>;
 
   bool is_system() const { return keyspace_.id == topology::system_keyspace; }
 
-  // Whether some region that is left can meet the level in all these sets of replicas.
-  bool serves(Level level, const std::vector<Nodes>& sets, const Nodes& usable) const {
-    return std::ranges::any_of(regions_left_, [&](const auto& from) {
+  // Whether a request from some origin can meet the level in all these sets of replicas.
+  bool serves(Level level, const std::vector<Nodes>& sets, const Origins& origins) const {
+    return std::ranges::any_of(origins, [&](const auto& from) {
+      const Nodes& usable = from.second;
       return std::ranges::all_of(sets, [&](const Nodes& replicas) {
         return std::ranges::all_of(
             health::quorums_of(survey_.catalog, replicas, level, from.first), [&](const health::Quorum& quorum) {
@@ -72,10 +83,12 @@ class RegionLoss {
     std::vector<Nodes> sets = replica_sets(survey_, group);
     is_moving_ = is_moving_ || sets.size() > 1;
     if (group.mode == Mode::cp) sets.resize(1);
-    Nodes usable = left_;
-    std::erase_if(usable, [&](NodeId node) {
-      return keyspace_.sloppy ? survey_.status(node) == nullptr : !is_available(state_of(survey_, group, node));
-    });
+    Origins usable;
+    for (auto [region, nodes] : present_) {
+      // In a sloppy quorum, any node stands in for a replica.
+      std::erase_if(nodes, [&](NodeId it) { return !keyspace_.sloppy && !is_available(state_of(survey_, group, it)); });
+      usable.emplace(region, std::move(nodes));
+    }
     const bool reads = serves(keyspace_.read, sets, usable);
     const bool writes = serves(health::write_level_of(keyspace_), sets, usable);
     stops_reads_ = stops_reads_ || !reads;
@@ -88,7 +101,7 @@ class RegionLoss {
     return std::ranges::all_of(placed.partitions, [&](const topology::Partition& partition) {
       Nodes replicas = final_owners(partition);
       if (placed.mode == Mode::cp && replicas.size() > placed.copies) replicas.resize(placed.copies);
-      return serves(placed.read, {replicas}, left_) && serves(health::write_level_of(placed), {replicas}, left_);
+      return serves(placed.read, {replicas}, healthy_) && serves(health::write_level_of(placed), {replicas}, healthy_);
     });
   }
 
@@ -96,6 +109,8 @@ class RegionLoss {
   const topology::Keyspace& keyspace_;
   std::map<std::string, Nodes> regions_left_;
   Nodes left_;  // their members
+  Origins present_;
+  Origins healthy_;  // if all nodes and links worked
   std::size_t stopped_ = 0;
   bool stops_reads_ = false;
   bool stops_writes_ = false;

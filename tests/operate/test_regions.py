@@ -140,6 +140,7 @@ def test_long_a_lost_region_is_given_up_and_another_joins(tmp_path: Path) -> Non
         for node in cluster.nodes[6:]:
             node.stop(kill=True)
         assert "rift members recover --lost n7,n8,n9" in complaints(rift)
+        assert "alter carts --replication-factor 6" in rift.refused("members recover --lost n7,n8,n9")
         rift("members recover --lost n7,n8,n9 --accept-loss")
         assert "the leader region of bank is asia, which has no node" in complaints(rift)
         rift("keyspace alter carts --copies 6")

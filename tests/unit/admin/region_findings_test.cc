@@ -43,7 +43,7 @@ TEST(RegionFindings, GoByTheVotersAndNotByTheMap) {
   EXPECT_THAT(region_warnings(cluster), HasSubstr("losing us would stop reads and writes of bank | let the replicas"));
   cluster.replica(n1).voters = {n1, n5, n3};
   EXPECT_EQ(region_warnings(cluster), "");
-  cluster.kill(n5);
+  cluster.isolate(n5);
   EXPECT_THAT(region_warnings(cluster), HasSubstr("losing eu or us would stop reads and writes of bank | bring"));
 }
 
