@@ -121,6 +121,7 @@ class Figures {
 
   std::string side_label(std::string_view which, const std::vector<NodeId>& nodes) const {
     if (!story_.has_sides()) return "all nodes";
+    if (std::string regions = regions_named(nodes, story_.geography); !regions.empty()) return regions;
     if (story_.was_split()) return fmt::format("{}-node side", nodes.size());
     return nodes.size() == 1 ? to_string(nodes.front()) : fmt::format("the {} {} nodes", nodes.size(), which);
   }

@@ -86,6 +86,8 @@ std::string topology(const Story& story) {
     keys += key(svg(12, 12, node_svg(6, 6, 5, check::Side::minority, "")),
                 fmt::format("{}, {}", story.was_split() ? "minority" : "affected by a fault",
                             counted(timeline.minority.size(), "node", "nodes")));
+  for (const fault::Region& region : story.geography.regions)
+    keys += key("", escaped(region.name) + ": " + listed(region.nodes));
   const std::string links = links_html(story);
   if (!links.empty()) keys += key(svg(26, 8, "<line x1='0' y1='4' x2='26' y2='4' class='cut'/>"), "cut");
   if (!story.leaders.empty())

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "chaos/report/columns.h"
+#include "chaos/report/fault_words.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
 
@@ -34,13 +35,19 @@ struct LatencyBlock {
   std::vector<LatencyLine> lines;
 };
 
+std::string fault_title(const Story& story, const check::FaultSpan& fault) {
+  const auto injected = std::ranges::find(story.injected, fault.name, &experiment::InjectedFault::text);
+  return story.geography.empty() || injected == story.injected.end() ? printable(fault.name)
+                                                                     : tell(*injected, story.geography);
+}
+
 std::vector<LatencyBlock> latency_blocks(const Story& story) {
   std::vector<LatencyBlock> blocks;
   for (const check::Row& row : story.results.rows) {
     blocks.resize(std::max(blocks.size(), row.latencies.size()));
     for (std::size_t i = 0; i < row.latencies.size(); ++i) {
       const auto& [fault, sides] = row.latencies[i];
-      if (fault) blocks[i].title = fmt::format("{} at {}", printable(fault->name), moment(fault->begin));
+      if (fault) blocks[i].title = fmt::format("{} at {}", fault_title(story, *fault), moment(fault->begin));
       for (const check::SideLatency& one : sides) {
         blocks[i].lines.push_back(
             {.keyspace = printable(row.keyspace, 64),

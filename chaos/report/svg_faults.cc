@@ -17,8 +17,10 @@ constexpr double lane_height = 17;
 constexpr double bar_height = 14;
 constexpr double letter_width = 6.6;  // of 12 px text, on average
 
-std::string short_name(const experiment::InjectedFault& injected) {
+std::string short_name(const experiment::InjectedFault& injected, const fault::Geography& geography) {
   const bool is_two_way = is_cut(injected) && !is_one_way(injected);
+  const std::string regions = regions_named(injected.minority, geography);
+  if (is_two_way && !regions.empty()) return printable(regions, 40) + " cut off";
   return is_two_way ? "split " + sizes_of_cut(injected) : printable(injected.text, 40);
 }
 
@@ -88,7 +90,7 @@ FaultLanes draw_faults(const Story& story, const TimeAxis& axis, double right_en
     if (!was_injected(injected)) continue;
     const double from = axis.x(injected.begin);
     const double to = std::max(axis.x(injected.end == Time() ? story.timeline.end : injected.end), from + 2);
-    const std::string name = short_name(injected);
+    const std::string name = short_name(injected, story.geography);
     const double name_width = letter_width * static_cast<double>(name.size()) + 8;
     const double name_at = std::min((to - from < name_width ? to : from) + 4, right_end - name_width);
     auto lane = std::find_if(free_from.begin(), free_from.end(), [from](double free) { return free <= from; });
