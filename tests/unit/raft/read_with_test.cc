@@ -10,21 +10,18 @@ class StaleLeader {
  public:
   static constexpr std::uint32_t nodes = 6;
 
-  explicit StaleLeader(std::uint64_t seed) : cluster_(seed % 4 == 0 ? 5 : 3, seed), rng_(seed) {
-    for (auto id = static_cast<std::uint32_t>(cluster_.size()) + 1; id <= nodes; ++id) cluster_.add_node(id);
-  }
+  StaleLeader(std::uint64_t seed, std::uint32_t voters) : cluster_(voters, seed, {}, nodes - voters), rng_(seed) {}
 
   // Returns how many reads were granted.
   int run() {
     cluster_.campaign(1);
-    const Config target = any_config();
-    for (std::uint64_t steps = rng_.below(120); steps > 0 && cluster_.raft(1).is_leader(); --steps) {
-      if (!cluster_.network.empty()) {
-        deliver();
-      } else if (cluster_.change(1, target) && cluster_.propose(1, {"x"})) {
-        cluster_.flush(1);
-      }
+    EXPECT_TRUE(cluster_.change(1, any_config()));
+    // The phases: joint, final, committed. Each lasts only a few messages.
+    const auto phase = [&] { return std::pair(cluster_.raft(1).config_index(), cluster_.raft(1).config_settled()); };
+    for (std::uint64_t phases = rng_.below(3); phases > 0; --phases) {
+      for (const auto before = phase(); phase() == before && !cluster_.network.empty();) deliver();
     }
+    while (!cluster_.network.empty() && rng_.chance(0.6)) deliver();
     cluster_.isolate(1);
     cluster_.isolate(any());
     for (int tries = 0; tries < 8; ++tries) {
@@ -65,9 +62,9 @@ class StaleLeader {
 
 TEST(RaftReadWith, NeverGrantsAStaleIndex) {
   int granted = 0;
-  for (std::uint64_t seed = 1; seed <= 600 && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 300 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    granted += StaleLeader(seed).run();
+    granted += StaleLeader(seed, seed % 4 == 0 ? 5 : 3).run();
   }
   EXPECT_GT(granted, 1000);
 }
