@@ -1,7 +1,7 @@
 """Measures each mode and level on three continents, simulated and on nine real processes.
 
-It rewrites the table and the picture of docs/cp-or-ap.md, and takes under three minutes on a quiet
-machine. It exits with 1 if a median is far from the round trips that its level needs.
+It rewrites the table and the picture of docs/cp-or-ap.md, and needs a quiet machine.
+It exits with 1 if a median is far from the round trips that its level needs.
 """
 
 from __future__ import annotations
@@ -83,33 +83,35 @@ def table(measurements: list[Measurement]) -> str:
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
 
 
-def method() -> str:
+def method(is_real: bool) -> str:
     model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
-    return (f"Each measurement is the median of {SEEDS} runs of {SECONDS} s. The real processes shared\n"
-            f"{len(os.sched_getaffinity(0))} cores ({model[1] if model else os.uname().machine}), "
-            "and proxies added the delays.\n")
+    machine = f"{len(os.sched_getaffinity(0))} cores ({model[1] if model else os.uname().machine})"
+    return (f"Each cell gives the median latency in milliseconds: **derived** / simulated{' / real' if is_real else ''}.\n"
+            f"Each measurement is the median of {SEEDS} runs of {SECONDS} s.\n"
+            + (f"The real processes shared {machine}, and proxies added the delays.\n" if is_real else ""))
 
 
-def rewrite(docs: Path, simulated: Measurement, real: Measurement) -> None:
+def rewrite(docs: Path, measurements: list[Measurement]) -> None:
+    """The picture shows the last measurement."""
+    is_real = measurements[-1].on == "processes"
     page = docs / "cp-or-ap.md"
     text = page.read_text()
-    page.write_text(f"{text[:text.index(BEGIN)]}{BEGIN}\n{table([simulated, real])}\n{method()}\n{text[text.index(END):]}")
-    (docs / "results/regions.svg").write_text(picture([real.mark(case) for case in CASES]))
+    page.write_text(f"{text[:text.index(BEGIN)]}{BEGIN}\n{method(is_real)}\n{table(measurements)}\n{text[text.index(END):]}")
+    (docs / "results/regions.svg").write_text(picture([measurements[-1].mark(case) for case in CASES], is_real))
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/bench_regions", description=__doc__)
     parser.add_argument("--rift", type=Path, default=TOP / "build/release/rift", help="the program to measure")
     parser.add_argument("--out", type=Path, default=TOP / "build/bench-regions", help="for the experiment and its reports")
-    parser.add_argument("--simulated", action="store_true", help="run only the simulator, and leave the manual as it is")
+    parser.add_argument("--simulated", action="store_true", help="use only the simulator, also for the picture")
     options = parser.parse_args()
     if not options.rift.is_file():
         parser.error(f"{options.rift} is missing; run scripts/build release")
     systems = ["sim"] if options.simulated else ["sim", "processes"]
     measurements = [measure(options.rift.resolve(), on, options.out) for on in systems]
     print(f"Milliseconds: derived / {' / '.join(systems)}\n\n{table(measurements)}")
-    if not options.simulated:
-        rewrite(TOP / "docs", *measurements)
+    rewrite(TOP / "docs", measurements)
     sys.exit("\n".join(miss for one in measurements for miss in one.misses()) or 0)
 
 

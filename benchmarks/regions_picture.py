@@ -112,13 +112,14 @@ def legend(runs: int) -> list[str]:
     return parts
 
 
-def picture(marks: list[Mark]) -> str:
+def picture(marks: list[Mark], is_real: bool) -> str:
+    nodes = "real RiftKV processes" if is_real else "simulated RiftKV nodes"
     plot = Plot(marks)
     title = "Fresh or fast: what consistency costs when nothing is broken"
     trips = ", ".join(f"{a}&#8211;{b} {ms} ms" for (a, b), ms in ROUND_TRIPS.items())
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {HEIGHT}" role="img"><title>{title}</title>',
              f'<style>{STYLE}</style><rect width="100%" height="100%" fill="#fff"/>', text(16, 42, title, "title"),
-             text(16, 70, f"Nine RiftKV processes in three regions, with emulated round trips: {trips}"),
+             text(16, 70, f"Nine {nodes} in three regions, with added round trips: {trips}"),
              text(16, HEIGHT - 12, "Latency is the mean of the three regions' medians. Each key is written about once a second."),
              *plot.axes(), *legend(len(marks[0].stale)),
              *plot.labels([mark for mark in marks if not any(mark.stale)], ZERO - 30, "end"),

@@ -37,8 +37,10 @@ def test_only_reads_that_meet_no_write_quorum_are_stale(simulated: regions.Measu
 def test_the_script_rewrites_only_its_part_of_the_page(simulated: regions.Measurement, tmp_path: Path) -> None:
     (tmp_path / "results").mkdir()
     page = Path(shutil.copy(TOP / "docs/cp-or-ap.md", tmp_path))
-    lines = page.read_text().count("\n")
-    regions.rewrite(tmp_path, simulated, simulated)
-    assert regions.table([simulated, simulated]) in page.read_text() and page.read_text().count("\n") == lines
+    before = page.read_text()
+    regions.rewrite(tmp_path, [simulated])
+    after = page.read_text()
+    assert regions.table([simulated]) in after and after.count("| Round trips |") == 1
+    assert after.startswith(before.split(regions.BEGIN)[0]) and after.endswith(before.split(regions.END)[1])
     words = set(ElementTree.parse(tmp_path / "results/regions.svg").getroot().itertext())
     assert {case.label for case in regions.CASES} <= words
