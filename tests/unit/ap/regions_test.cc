@@ -72,7 +72,10 @@ TEST(ApRegions, AfterAnAcceptedLossALocalReadHearsMoreOwners) {
 class OverlapTrial {
  public:
   explicit OverlapTrial(std::uint64_t seed) : random_(seed), c_(any_owners(), count), map_(c_.catalog()) {
-    c_.set_filter([](NodeId, const Outgoing& message) { return is<wire::HintOffer>(message); });
+    c_.set_filter([this](NodeId, const Outgoing& message) {
+      const bool is_of_request = is<wire::Store>(message) || is<wire::Versions>(message);
+      return is<wire::HintOffer>(message) || (is_of_request && random_.chance(0.3));
+    });
   }
 
   void step() {
@@ -86,8 +89,12 @@ class OverlapTrial {
       if (std::ranges::count(away, node) == 0) c_.split({node}, away, false);
     }
     for (int i = 0; i < 3; ++i) {
-      for (int j = 0; j < 6; ++j) request();
+      key_ = key(++keys_);
+      seen_.clear();
+      for (int tries = 0; tries < 6 && seen_.empty(); ++tries) request(kit::put(key_, "v"));
       advance_move(away);
+      for (int j = 0; j < 20 && !seen_.empty(); ++j) request(kit::get(key_));
+      if (random_.chance(0.6) && !partition().next_owners.empty()) c_.run_for(milliseconds(1500));
     }
   }
 
@@ -132,7 +139,6 @@ class OverlapTrial {
       c_.at(node).observe(kit::view_of(map_, node, random_.chance(0.8) ? side : c_.nodes()));
       c_.call(node, kit::get("wakes the replica"));
     }
-    if (random_.chance(0.6) && !partition().next_owners.empty()) c_.run_for(milliseconds(1500));
   }
 
   static bool must_see(const Seen& read, const Seen& before) {
@@ -140,11 +146,10 @@ class OverlapTrial {
     return read.level == before.level && (read.level == Level::majority || read.region == before.region);
   }
 
-  void request() {
+  void request(Request request) {
     constexpr Level levels[] = {Level::local_majority, Level::local_majority, Level::each_majority, Level::majority};
     const NodeId node(static_cast<std::uint32_t>(random_.between(1, count)));
-    const bool writes = random_.chance(0.4);
-    Request request = writes ? kit::put("k", "v") : kit::get("k");
+    const bool writes = is_write(request.verb);
     request.level = levels[random_.below(4)];
     request.budget = milliseconds(20);
     const auto reply = c_.call(node, request);
@@ -162,7 +167,9 @@ class OverlapTrial {
   RegionalCluster c_;
   topology::Catalog map_;
   std::map<NodeId, MapEpoch> epochs_;
-  std::vector<Seen> seen_;
+  int keys_ = 0;
+  std::string key_;
+  std::vector<Seen> seen_;  // of key_
 };
 
 TEST(ApRegions, ReadsSeeWhatTheirLevelsOverlapThroughMoves) {

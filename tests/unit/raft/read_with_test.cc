@@ -1,6 +1,6 @@
 // Raft::read_with() against its definition: no replica has committed beyond the index that it
-// returns. Each seed stops a leader at a random message of a membership change, together with one
-// other node, and lets the rest go on. After every message, every node asks every other.
+// returns. Each seed stops a leader at a random message of a write or a membership change, with
+// one other node, and lets the rest go on. After every message, every node asks every other.
 #include "cluster.h"
 
 namespace rift::raft::test {
@@ -15,9 +15,11 @@ class StaleLeader {
   // Returns how many reads were granted.
   int run() {
     cluster_.campaign(1);
-    EXPECT_TRUE(cluster_.change(1, any_config()));
-    // The phases: joint, final, committed. Each lasts only a few messages.
-    const auto phase = [&] { return std::pair(cluster_.raft(1).config_index(), cluster_.raft(1).config_settled()); };
+    EXPECT_TRUE(rng_.chance(0.7) ? cluster_.change(1, any_config()).has_value()
+                                 : cluster_.propose(1, {"x"}).has_value());
+    cluster_.flush(1);
+    // A phase ends with a commit or a new configuration. It lasts only a few messages.
+    const auto phase = [&] { return std::pair(cluster_.raft(1).config_index(), cluster_.raft(1).commit()); };
     for (std::uint64_t phases = rng_.below(3); phases > 0; --phases) {
       for (const auto before = phase(); phase() == before && !cluster_.network.empty();) deliver();
     }
@@ -62,7 +64,7 @@ class StaleLeader {
 
 TEST(RaftReadWith, NeverGrantsAStaleIndex) {
   int granted = 0;
-  for (std::uint64_t seed = 1; seed <= 300 && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= 400 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     granted += StaleLeader(seed, seed % 4 == 0 ? 5 : 3).run();
   }
