@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 #include <asio.hpp>
 
+#include "base/mutex.h"
 #include "base/rng.h"
 #include "chaos/live/connection.h"
 #include "chaos/live/line.h"
@@ -47,8 +48,7 @@ void raise_descriptor_limit() {
 
 class LinkNet::Impl {
  public:
-  explicit Impl(std::uint64_t seed)
-      : random_(seed), work_(asio::make_work_guard(io_)), thread_([this] { io_.run(); }) {}
+  explicit Impl(std::uint64_t seed) : random_(seed), work_(asio::make_work_guard(io_)), thread_([this] { run(); }) {}
   ~Impl() {
     asio::post(io_, [this] {
       for (auto& [id, link] : links_) link->close();
@@ -65,7 +65,11 @@ class LinkNet::Impl {
   auto ask(F function) {
     std::promise<decltype(function())> answer;
     auto future = answer.get_future();
-    asio::post(io_, [&] { answer.set_value(function()); });
+    {
+      const Lock lock(mutex_);
+      asked_.emplace_back([&] { answer.set_value(function()); });
+    }
+    asio::post(io_, [] {});  // wakes the thread
     return future.get();
   }
 
@@ -133,6 +137,19 @@ class LinkNet::Impl {
   const std::map<LinkId, std::unique_ptr<Link>>& links() const { return links_; }
 
  private:
+  // Calls overtake the traffic. A cut among nine nodes makes 200 of them, and would take seconds on
+  // a busy machine if each waited for every socket.
+  void run() {
+    while (io_.run_one() > 0) {
+      for (const auto& call : take_asked()) call();
+    }
+  }
+
+  std::vector<std::function<void()>> take_asked() {
+    const Lock lock(mutex_);
+    return std::exchange(asked_, {});
+  }
+
   // Returns the proxy and its address.
   Result<std::pair<std::unique_ptr<Link>, std::string>> listen(LinkId id, const tcp::endpoint& target) {
     asio::error_code error;
@@ -158,6 +175,8 @@ class LinkNet::Impl {
   std::map<LinkId, Line> lines_;
   std::map<LinkId, std::unique_ptr<Link>> links_;
   std::multimap<LinkId, std::unique_ptr<Link>> beside_;
+  Mutex mutex_;
+  std::vector<std::function<void()>> asked_ GUARDED_BY(mutex_);
   std::thread thread_;
 };
 

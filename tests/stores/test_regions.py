@@ -53,7 +53,7 @@ def cut_off(directory: Path, region: str, place: str, changes: dict[str, str]) -
 
 
 def test_a_simulated_cluster_survives_the_loss_of_a_region(tmp_path: Path) -> None:
-    cut_off(tmp_path, "us", "sim", {'"35s"': '"18s"', '"5s"': '"1s"', '"20s"': '"10s"'})
+    cut_off(tmp_path, "us", "sim", {'"35s"': '"18s"', '"5s"': '"1s"', '"20s"': '"10s"', "rate = 5": "rate = 10"})
 
 
 @pytest.mark.parametrize("place", PLACES)
