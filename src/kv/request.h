@@ -202,7 +202,7 @@ struct Request {
   // These two concern the node that takes the request from the client, and are not forwarded.
   bool restores = false;  // a write into a keyspace that is being restored
   Boxed<Tracing> tracing{};
-  // cp get, multi_get, scan: if positive, it takes the place of the level. The answer includes every
+  // cp get, multi_get, scan: if positive, it replaces the level. The answer includes every
   // write that was acknowledged this long before the request. A replica that can prove that answers
   // alone, as at ONE. Otherwise the read is linearizable.
   Duration max_staleness{};

@@ -122,7 +122,7 @@ class Plan {
       return std::pair(crowding(owners, b), loads_[a]) < std::pair(crowding(owners, a), loads_[b]);
     });
   }
-  // Replaces one owner if that lowers the crowding, or keeps it and `is_gain`. Busy owners go first.
+  // Replaces one owner if that lowers the crowding, or keeps it and `is_gain`. Busy ones go first.
   bool improve(Nodes& owners, const auto& is_gain) {
     Nodes leavers = owners;
     std::stable_sort(leavers.begin(), leavers.end(), by_load());

@@ -3,7 +3,7 @@
 // cut off for longer than tombstones are kept. Once in a run, an owner loses its disk or some of
 // its records rot. The new disk may start cut off, and with a slow clock.
 //
-// With regions, it also cuts them off, relabels nodes, and moves the replicas and leaders of `bank`.
+// With regions, it also cuts them off, relabels nodes, and moves the replicas of `bank`.
 #pragma once
 
 #include "chaos/sim/administrator.h"
