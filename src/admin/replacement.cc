@@ -8,6 +8,7 @@
 #include "admin/members.h"
 #include "base/node_list.h"
 #include "health/replica_state.h"
+#include "topology/regions.h"
 
 namespace rift::admin {
 namespace {
@@ -22,6 +23,17 @@ bool is_complete(const Survey& survey, const Group& group, NodeId node) {
   // The group may have moved on while this node was away.
   const auto& voters = found->second.voters;
   return std::none_of(voters.begin(), voters.end(), [&](NodeId n) { return has_lost_vote(survey, group, n); });
+}
+
+// Any client may write at LOCAL_MAJORITY. With one replica in the region, that promises only ONE.
+bool may_hold_local_writes(const Survey& survey, const Group& group, NodeId node,
+                           const std::vector<NodeId>& incomplete) {
+  if (group.mode != Mode::ap) return false;
+  for (const auto& [region, owners] : topology::by_region(survey.catalog, group.owners)) {
+    const auto lacking = std::ranges::count_if(owners, [&](NodeId owner) { return holds(incomplete, owner); });
+    if (holds(owners, node) && owners.size() > 1) return std::ssize(owners) / 2 <= lacking;
+  }
+  return false;
 }
 
 // True if the old disk of `node` may hold the only copy of a write that the group has acknowledged.
@@ -56,7 +68,9 @@ Result<void> check_replacement(const Survey& survey, NodeId node) {
     for (const NodeId owner : group.owners) {
       if (owner != node && !is_complete(survey, group, owner)) incomplete.push_back(owner);
     }
-    if (!needs_old_disk(survey, group, node, incomplete.size())) continue;
+    if (!needs_old_disk(survey, group, node, incomplete.size()) &&
+        !may_hold_local_writes(survey, group, node, incomplete))
+      continue;
     endangered.push_back(group.name);
     missing.insert(incomplete.begin(), incomplete.end());
   }

@@ -92,7 +92,8 @@ class Writer {
     saved.unread.assign(unread_.begin(), unread_.end());
     if (!unread_.empty())
       reporter_.warn(
-          fmt::format("{}: {} could not be read; the backup lacks any writes at consistency level ONE that reached no "
+          fmt::format("{}: {} could not be read; the backup lacks any writes at consistency level ONE or "
+                      "LOCAL_MAJORITY that reached no "
                       "other replica",
                       keyspace.name, names_of(saved.unread)));
     return saved;

@@ -83,8 +83,10 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
               to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
               keyspace.digest().hash, at);
     if (!keyspace.unread.empty())
-      write_out("    could not read {}: the backup lacks any writes at level ONE that reached no other replica\n",
-                names_of(keyspace.unread));
+      write_out(
+          "    could not read {}: the backup lacks any writes at level ONE or LOCAL_MAJORITY that reached no other "
+          "replica\n",
+          names_of(keyspace.unread));
   }
   if (!manifest.users.empty()) write_out("  {}\n", counted(manifest.users.size(), "user"));
 }

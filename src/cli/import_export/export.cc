@@ -149,8 +149,10 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
     for (const NodeId node : live.unread()) unread.insert(node);
   }
   if (!unread.empty())
-    tell("{} could not be read; the export lacks any writes at consistency level ONE that reached no other replica\n",
-         names_of({unread.begin(), unread.end()}));
+    tell(
+        "{} could not be read; the export lacks any writes at consistency level ONE or LOCAL_MAJORITY that reached no "
+        "other replica\n",
+        names_of({unread.begin(), unread.end()}));
   TRY(exporter.finish());
   return exporter.keys();
 }

@@ -33,6 +33,18 @@ TEST(CheckReplacement, NeedsAnotherVoterThatAnswers) {
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2, n3)")) << "n2 runs on a replaced disk";
 }
 
+// A write at LOCAL_MAJORITY may be on n1 and n2 alone.
+TEST(CheckReplacement, NeedsTheOtherReplicasOfTheRegion) {
+  Cluster cluster({n3, n4, NodeId(5)}, {n1, n2, n3, n4, NodeId(5)});
+  cluster.voters.clear();
+  cluster.survey.groups.front().mode = Mode::ap;
+  for (const std::uint32_t node : {3U, 4U, 5U}) cluster.holds({.node = node, .role = ReplicaRole::owner});
+  EXPECT_EQ(why_not_replaced(cluster, n1), "");
+  for (auto& [node, member] : cluster.survey.catalog.members) member.region = node <= n3 ? "us" : "eu";
+  EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2)"));
+  EXPECT_EQ(why_not_replaced(cluster, n4), "");
+}
+
 // n1 moves to another machine, and its old process still runs on the disk that the map knows.
 TEST(CheckReplacement, CountsNoCopyOnTheDiskThatIsReplaced) {
   Cluster cluster({n1, n2, n3});
