@@ -274,14 +274,24 @@ void next_page(const Batch& batch, caller::Scan& scan, Client::Callback done) {
     operation.retry = batch.pattern.retry;
     partitions.push_back(operation.partition);
   }
+  // The page may also hold keys from earlier answers, of which only the requested bound is known.
+  const bool is_mixed = !operations.empty() && operations.size() < partition_count;
+  const Duration bound = is_mixed ? operations.front().max_staleness : Duration();
   execute_all(batch.runner, std::move(operations),
-              [batch, &scan, partitions, done = std::move(done)](std::vector<Answer> answers) {
+              [batch, &scan, partitions, bound, done = std::move(done)](std::vector<Answer> answers) {
                 if (answers.empty()) return read_on(batch, scan, {}, done);
                 if (Answer& worst = worst_of(answers); !worst.is_done()) return done(std::move(worst));
                 for (std::size_t i = 0; i < answers.size(); ++i)
                   scan.take(partitions[i], std::move(answers[i].results.ensure()));
                 if (batch.on_step) batch.on_step(0);
-                read_on(batch, scan, std::move(weakest_of(answers)), done);
+                Answer& weakest = weakest_of(answers);
+                if (bound > Duration::zero()) {
+                  weakest.receipt.reached = Level::one;
+                  weakest.receipt.asked = Level::one;
+                  weakest.receipt.read_path = ReadPath::local;
+                  weakest.receipt.staleness_bound = bound;
+                }
+                read_on(batch, scan, std::move(weakest), done);
               });
 }
 

@@ -15,6 +15,7 @@ namespace rift::client {
 namespace v1 = riftkv::v1;
 
 struct MapFetch::Call {
+  std::string address;
   grpc::ClientContext context;
   v1::CatalogResponse answer;
   grpc::Status status;
@@ -29,6 +30,7 @@ MapFetch::~MapFetch() { ASSERT(call_ == nullptr); }
 void MapFetch::start(const std::string& address, const std::shared_ptr<grpc::Channel>& channel, Duration deadline) {
   ASSERT(call_ == nullptr);
   call_ = std::make_unique<Call>();
+  call_->address = address;
   call_->context.set_deadline(std::chrono::system_clock::now() +
                               std::chrono::duration_cast<std::chrono::microseconds>(deadline));
   dialer_.authorize(call_->context, address);
@@ -46,6 +48,10 @@ void MapFetch::finished(bool) {
   v1::CatalogResponse& answer = call->answer;
   if (!call->status.ok()) return done_(tl::unexpected<Error>(to_read_error(call->status)), map_age_unknown, NodeId());
   keep_known_parts(*answer.mutable_catalog());
+  // Earlier releases do not name themselves, but the cluster may get regions later.
+  for (const v1::Member& member : answer.catalog().members()) {
+    if (answer.node() == 0 && member.client_address() == call->address) answer.set_node(member.node());
+  }
   done_(to_catalog(answer.catalog()), rpc::to_duration(answer.map_age_ms()), NodeId(answer.node()));
 }
 

@@ -98,7 +98,7 @@ Result<void> Runner::connect() {
   const Time until = steady_now() + options_.connect_deadline;
   const Answer fetched = wait([&](Client::Callback done) { refresh_map(until, std::move(done)); });
   if (!fetched.is_done()) return fail(fetched.code, fetched.why);
-  TRY(caller::check_region(*catalog(), options_.region));
+  if (options_.pin.empty()) TRY(caller::check_region(*catalog(), options_.region));
   if (diary_) diary_->note("cluster " + to_string(catalog()->cluster));
   return {};
 }

@@ -50,6 +50,9 @@ Gateway::Output Gateway::advance(const Now& now) {
     shared_.hot_keys.send(shared_.store, shared_.random, *shared_.replies.budget);
     shared_.census.advance();
   } while (!shared_.awake.empty());
+  // Clients choose these bounds freely, so their queues would pile up.
+  std::erase_if(shared_.queues,
+                [](const auto& it) { return it.first.max_staleness > Duration::zero() && it.second.is_idle(); });
   output.requests = shared_.store.take_requests();
   output.publications = std::exchange(shared_.published, {});
   output.wake_at = std::min(shared_.store.next_timer(), shared_.census.next_wake());

@@ -58,6 +58,8 @@ def test_an_unknown_region_lists_the_known_ones(cluster: Cluster, rift: Shell) -
     assert "asia, eu, us" in run(CPP, "mars", "one")
     with pytest.raises(riftkv.NotDone, match="asia, eu, us"):
         cluster.client(region="mars")
+    assert cluster.client("n2", region="mars").keyspace("carts").get("k").receipt.region == "eu"
+    assert receipt(rift, "get --ks carts k --via n2 --region mars")["region"] == "eu"
 
 
 @pytest.mark.parametrize("name, level", [("LOCAL_QUORUM", "local_majority"), ("Each_Quorum", "each_majority"),
@@ -71,6 +73,13 @@ def test_levels_have_the_names_of_cassandra_too(cluster: Cluster, rift: Shell, n
             port.execute_command("RIFT.LEVEL", name)
             assert port.set("redis", name) and port.get("redis") == name
             assert port.execute_command("RIFT.LEVEL") == level
+
+
+def test_a_page_with_keys_of_earlier_answers_claims_only_the_bound(cluster: Cluster, rift: Shell) -> None:
+    cluster.create_keyspace("wide", partitions=2)
+    rift("mput --ks wide --deadline 60s -", input="".join(f"{{tag}}{number}\tv\n" for number in range(1001)))
+    last = json.loads(rift("scan --ks wide --limit 0 --max-staleness 1h -o json --deadline 60s").splitlines()[-1])
+    assert last["receipt"]["staleness_bound_ms"] == HOUR * 1000
 
 
 def test_bad_bounds_are_refused(cluster: Cluster, rift: Shell) -> None:

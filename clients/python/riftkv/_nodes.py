@@ -178,7 +178,7 @@ class Nodes:
         return bool(self._regions) and not self.is_pinned
 
     def check_region(self) -> None:
-        if self._regions and self.region not in self._regions:
+        if self.has_region and self.region not in self._regions:
             raise NotDone("invalid", f"the cluster has no region '{self.region}'",
                           f"set region= or RIFT_REGION to one of: {', '.join(self._regions)}")
 
@@ -207,6 +207,8 @@ class Nodes:
         """Prefers the node that has served a request, or the leader if there is only one."""
         if reply.outcome == kv.OUTCOME_DONE and is_near:  # no evidence that it can reach a leader
             self._avoided_until.pop(address, None)
+            if reply.receipt.map_epoch > self.map.epoch:
+                self._last_heard = address  # the refresh begins there
         elif reply.outcome == kv.OUTCOME_DONE:
             self._last_heard = address
             self._favourites[keyspace.name] = self._leader(keyspace, reply.receipt) or address
@@ -251,7 +253,9 @@ class Nodes:
                 why_not = self._why_not(fetched.catalog)
                 if not why_not:
                     self._take_map(fetched.catalog)
-                    self._find_region(fetched.node)
+                    # Earlier releases do not name themselves, but the cluster may get regions later.
+                    by_address = {member.client_address: member.node for member in self.map.members}
+                    self._find_region(fetched.node or by_address.get(address, 0))
                     self._last_heard = address
                     return
                 errors[address] = refusal("not_ready", f"{address}: {why_not}")
