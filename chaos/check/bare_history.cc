@@ -41,8 +41,8 @@ Ordered promise_in(const History& history, std::string_view keyspace) {
 }
 
 // Even without an order, a counter stays between the sum of its negative and of its positive adds.
-void find_impossible_counts(const Evidence& evidence, std::vector<std::uint64_t>& phantoms) {
-  for (const auto& [key, operations] : by_key(evidence.operations, evidence.keyspace, Model::counter)) {
+void find_impossible_counts(const History& history, std::string_view keyspace, std::vector<std::uint64_t>& phantoms) {
+  for (const auto& [key, operations] : by_key(history.operations, keyspace, Model::counter)) {
     long double least = 0, most = 0;  // the sums may exceed 64 bits
     bool is_overwritten = false;
     for (const Operation* op : operations) {
@@ -92,14 +92,6 @@ VisibilityReport visibility_in(const History& history, const KeyspaceVerdict& ju
   return rules ? check_overlaps(history.operations, judged.keyspace, *rules) : VisibilityReport();
 }
 
-// Reads with a bound are left out of the order, but their own check makes them evidence.
-void add_bounded_reads(const History& history, KeyspaceVerdict& judged, std::vector<Operation>& checked) {
-  const std::size_t before = checked.size();
-  std::ranges::copy_if(history.operations, std::back_inserter(checked),
-                       [&](const Operation& op) { return op.keyspace == judged.keyspace && is_bounded_read(op); });
-  judged.weak_reads -= checked.size() - before;
-}
-
 Verdict verdict_on(Row& row, const Evidence& evidence, const Sufficiency& sufficiency, bool has_broken) {
   Demands demands;
   if (evidence.mode == Mode::ap) demands.not_linearizable = demands.stale = demands.objects = Violation::ignored;
@@ -134,10 +126,12 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
   Row row;
   Measured& measured = row.measured = measure_answers(evidence, options.budget);
   if (judged.weak_reads > 0) measured.staleness.phantoms = find_stale_reads(history.operations, keyspace).phantoms;
-  if (judged.mode == Mode::ap) find_impossible_counts(evidence, measured.staleness.phantoms);
+  if (judged.mode == Mode::ap || judged.weak_reads > 0)
+    find_impossible_counts(history, keyspace, measured.staleness.phantoms);
   row.visibility = judged.visibility = visibility_in(history, judged);
   if (judged.weak_reads > 0 && judged.visibility.judged > 0) {
-    add_bounded_reads(history, judged, checked);
+    // Their own check makes these reads evidence.
+    for (const Operation* read : judged_bounded_reads(history.operations, keyspace)) checked.push_back(*read);
     evidence.operations = checked;
   }
   // PASS vouches for everything, EXPECTED only for what a history without an order can show.
@@ -161,12 +155,38 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
   return judged;
 }
 
-bool has_unjudged_local(const History& history, const KeyspaceVerdict& judged) {
-  const auto is_local_read = [&](const Operation& op) {
-    return op.level == Level::local_majority && op.kind == Kind::read && op.keyspace == judged.keyspace;
+template <class Predicate>
+std::uint64_t count_reads(const History& history, const KeyspaceVerdict& judged, Predicate counts) {
+  return static_cast<std::uint64_t>(std::ranges::count_if(history.operations, [&](const Operation& op) {
+    return op.kind == Kind::read && op.keyspace == judged.keyspace && counts(op);
+  }));
+}
+
+// Which reads the checks of visibility.h have left out.
+std::vector<std::string> find_unjudged_reads(const History& history, const KeyspaceVerdict& judged) {
+  std::vector<std::string> list;
+  const std::uint64_t bounded = count_reads(
+      history, judged, [](const Operation& op) { return is_bounded_read(op) && op.outcome == Outcome::done; });
+  if (judged.mode == Mode::cp) {
+    if (judged.weak_reads > 0 && bounded > judged.visibility.judged)
+      list.push_back(fmt::format("{} reads with max_staleness: no write was older than that, or they lack revisions",
+                                 bounded - judged.visibility.judged));
+    return list;
+  }
+  if (bounded > 0) list.push_back(fmt::format("{} reads with max_staleness, since no order is promised", bounded));
+  const auto rules = rules_shown_by(history, judged.keyspace);
+  if (!rules) return list;
+  const auto lacks_version = [&](const Operation& op) {
+    return op.keyspace == judged.keyspace && op.outcome == Outcome::done &&
+           (is_write(op) || (op.kind == Kind::read && op.value)) &&
+           parse_ap_version(op.version).value_or(ApVersion()) == ApVersion();
   };
-  return judged.mode == Mode::ap && std::ranges::any_of(history.operations, is_local_read) &&
-         rules_in(history, judged.keyspace).value_or(OverlapRules()).local_counts_as == Level::one;
+  if (const auto count = std::ranges::count_if(history.operations, lacks_version); count > 0)
+    list.push_back(fmt::format("the overlap of levels, for {} operations without an ap version", count));
+  const auto is_local_read = [](const Operation& op) { return op.level == Level::local_majority; };
+  if (rules->local_counts_as == Level::one && count_reads(history, judged, is_local_read) > 0)
+    list.emplace_back("what reads at LOCAL_MAJORITY must see: no note says that each region has two replicas");
+  return list;
 }
 
 std::vector<std::string> find_unchecked(const History& history, std::span<const KeyspaceVerdict> keyspaces) {
@@ -181,13 +201,12 @@ std::vector<std::string> find_unchecked(const History& history, std::span<const 
     list.push_back(fmt::format("{} operations of kind '{}', which no checker supports", count, name));
   std::uint64_t weak_reads = 0;
   for (const KeyspaceVerdict& one : keyspaces) {
-    weak_reads += one.weak_reads;
+    if (one.weak_reads > 0) weak_reads += one.weak_reads - count_reads(history, one, is_bounded_read);
     const std::string where = one.keyspace.empty() ? "" : one.keyspace + ": ";
     if (const auto none = one.models.find(Model::none); none != one.models.end())
       list.push_back(fmt::format("{}{} keys of types that no checker supports, such as sets and siblings", where,
                                  none->second.keys));
-    if (has_unjudged_local(history, one))
-      list.push_back(where + "what reads at LOCAL_MAJORITY must see: no note says that each region has two replicas");
+    for (const std::string& phrase : find_unjudged_reads(history, one)) list.push_back(where + phrase);
     // If every key has an order, no read is stale.
     if (one.staleness.unjudged > 0 && !one.findings.empty())
       list.push_back(

@@ -104,6 +104,12 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
     };
     const SideAvailability seen =
         availability_of(evidence.operations, evidence.keyspace, side, timeline, {.counts = is_judged});
+    if (service == Service::none && !writes && seen.outcomes.total() == 0) {
+      const auto bounded =
+          availability_of(evidence.operations, evidence.keyspace, side, timeline, {.counts = is_bounded_read});
+      judgement.need(bounded.outcomes.total() == 0,
+                     "cannot check refusals of reads: the cut is shorter than max_staleness");
+    }
     judge_service(judgement, service, seen, demands,
                   fmt::format("{} on the {} side", writes ? "writes" : "reads", to_string(side)));
   }

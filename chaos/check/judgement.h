@@ -72,6 +72,8 @@ bool may_have_one_copy(const Operation& op, const Evidence& evidence, const RowF
 // Returns nothing unless the keyspace is ap, and its levels had to overlap in this run.
 std::optional<OverlapRules> overlap_rules(const Evidence& evidence, const RowFacts& facts);
 VisibilityReport check_visibility(const Evidence& evidence, const RowFacts& facts, const Demands& demands);
+// The reads that check_bounded_reads() judges.
+std::vector<const Operation*> judged_bounded_reads(std::span<const Operation> operations, std::string_view keyspace);
 // Turns each Violation::promised into forbidden or ignored.
 Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFacts& facts);
 // Reads at level one may be stale. All other operations must still have one order.

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "chaos/check/incomplete.h"
+#include "chaos/check/judgement.h"
 #include "chaos/check/model.h"
 #include "chaos/check/owed_writes.h"
 #include "chaos/check/staleness.h"
@@ -38,21 +39,31 @@ void add_too_stale(const Operation& read, std::uint64_t write, Duration age, Vis
            report);
 }
 
-// `by_value` has the stale reads of the keyspace, by index.
-void check_bounds_of_key(std::span<const Operation* const> of_key, std::span<const StaleRead> by_value,
-                         VisibilityReport& report) {
+// Without revisions, a set or a counter that only grows shows its writes by its value.
+SeenBy how_ordered_writes_show(std::span<const Operation* const> of_key, Model model) {
+  const auto is_plain = [](const Operation* op) {
+    return op->revision == 0 && op->ttl == Duration() && only_grows(op);
+  };
+  if (!std::ranges::all_of(of_key, is_plain)) return SeenBy::revision;
+  return model == Model::counter ? SeenBy::sum : SeenBy::element;
+}
+
+// `by_value` has the stale reads of the keyspace, by index. Returns the reads that it has judged.
+std::vector<const Operation*> check_bounds_of_key(std::span<const Operation* const> of_key,
+                                                  std::span<const StaleRead> by_value, VisibilityReport& report) {
   const Model model = model_of(of_key);
-  if (!is_read_whole(model)) return;
-  std::vector<const Operation*> writes;
+  if (!is_read_whole(model)) return {};
+  std::vector<const Operation*> writes, judged;
   std::ranges::copy_if(of_key, std::back_inserter(writes), [](const Operation* op) { return is_done_write(*op); });
   const bool has_revisions = std::ranges::any_of(writes, [](const Operation* op) { return op->revision != 0; });
-  const OwedWrites owed(std::move(writes), of_key, SeenBy::revision);
+  const SeenBy seen_by = how_ordered_writes_show(of_key, model);
+  const OwedWrites owed(std::move(writes), of_key, seen_by);
   for (const Operation* read : of_key) {
     if (!is_bounded_read(*read) || read->outcome != Outcome::done) continue;
-    const bool has_revision = has_revisions && OwedWrites::can_compare(*read, SeenBy::revision);
-    if (!is_due(owed.first(), *read, read->max_staleness) || (!has_revision && model != Model::reg)) continue;
-    ++report.judged;
-    const Operation* unseen = has_revision ? owed.first_unseen(*read) : nullptr;
+    const bool shows_writes = seen_by != SeenBy::revision || (has_revisions && OwedWrites::can_compare(*read, seen_by));
+    if (!is_due(owed.first(), *read, read->max_staleness) || (!shows_writes && model != Model::reg)) continue;
+    judged.push_back(read);
+    const Operation* unseen = shows_writes ? owed.first_unseen(*read) : nullptr;
     const auto stale = std::ranges::lower_bound(by_value, read->index, {}, &StaleRead::read);
     if (is_due(unseen, *read, read->max_staleness)) {
       add_too_stale(*read, unseen->index, read->invoke - unseen->complete, report);
@@ -60,6 +71,8 @@ void check_bounds_of_key(std::span<const Operation* const> of_key, std::span<con
       add_too_stale(*read, stale->newer, stale->age, report);
     }
   }
+  report.judged += judged.size();
+  return judged;
 }
 
 // The replicas that have certainly taken part in an operation.
@@ -148,6 +161,14 @@ VisibilityReport check_bounded_reads(std::span<const Operation> operations, std:
   for (const OfKey& key : by_key(operations, keyspace)) check_bounds_of_key(key.operations, by_value.all, report);
   std::ranges::sort(report.missed);
   return report;
+}
+
+std::vector<const Operation*> judged_bounded_reads(std::span<const Operation> operations, std::string_view keyspace) {
+  std::vector<const Operation*> reads;
+  VisibilityReport unused;
+  for (const OfKey& key : by_key(operations, keyspace))
+    std::ranges::copy(check_bounds_of_key(key.operations, {}, unused), std::back_inserter(reads));
+  return reads;
 }
 
 RegionsByNode regions_by_node(const fault::Geography& geography, std::span<const Operation> operations) {

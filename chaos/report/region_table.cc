@@ -54,7 +54,7 @@ Cells region_cells(const check::Row& row, const check::RegionFigures& one, bool 
   Cells cells{one.region.empty() ? "all regions" : printable(one.region), time(one.median), time(one.p99),
               answered({.attempts = one.attempts, .available = one.served})};
   if (has_faults) cells.push_back(answered({.attempts = one.attempts_in_fault, .available = one.served_in_fault}));
-  cells.push_back(one.is_write || row.measured.staleness.reads == 0 ? "-" : grouped(one.stale));
+  cells.push_back(one.is_write || !knows_stale_reads(row, one) ? "-" : grouped(one.stale));
   cells.push_back(one.lost ? grouped(*one.lost) : "-");
   return cells;
 }
@@ -132,6 +132,13 @@ std::string round_trips_html(const fault::Geography& geography) {
 }
 
 }  // namespace
+
+bool knows_stale_reads(const check::Row& row, const check::RegionFigures& figures) {
+  std::uint64_t served = 0;
+  for (const check::RegionFigures& one : row.regions) served += one.region.empty() && !one.is_write ? one.served : 0;
+  const check::StalenessReport& staleness = row.measured.staleness;
+  return figures.stale > 0 || (staleness.reads > 0 && staleness.reads + staleness.unjudged >= served);
+}
 
 std::string region_table(const Story& story) {
   if (story.geography.empty()) return "";

@@ -8,6 +8,10 @@
 
 namespace rift::chaos::report {
 
+// Some reads, such as those of plain counters, are not checked for staleness. If the keyspace has
+// any, a count of zero shows nothing.
+bool knows_stale_reads(const check::Row& row, const check::RegionFigures& figures);
+
 // Both are empty if the run had no regions.
 std::string region_table(const Story& story);  // at most 78 columns wide; begins with an empty line
 std::string regions_html(const Story& story);

@@ -8,6 +8,7 @@
 #include "chaos/report/conditions.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/leadership.h"
+#include "chaos/report/region_table.h"
 #include "chaos/report/story.h"
 
 namespace rift::chaos::report {
@@ -213,7 +214,7 @@ Json region_json(const check::Row& row, const check::RegionFigures& one) {
   if (one.is_write) {
     out["lost"] = one.lost ? Json(number(*one.lost)) : Json();
   } else {
-    out["stale"] = row.measured.staleness.reads == 0 ? Json() : Json(number(one.stale));
+    out["stale"] = knows_stale_reads(row, one) ? Json(number(one.stale)) : Json();
     out["worst_staleness_ms"] = milliseconds(one.stale_age_max);
   }
   return out;

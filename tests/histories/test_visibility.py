@@ -29,7 +29,7 @@ load = [
 """
 
 
-def operation(second: int, f: str, value: str | None, **more: Any) -> dict[str, Any]:
+def operation(second: int, f: str, value: object, **more: Any) -> dict[str, Any]:
     time = second * 10**9
     return {"process": 0, "type": "ok", "f": f, "value": ["k", value], "ks": "a", "start": time, "time": time, **more}
 
@@ -68,6 +68,44 @@ def test_levels_overlap_as_far_as_the_history_says(level: str, node: str, has_no
     if has_notes:
         events += [note("promises_overlap"), note("local_counts_as local_majority"), note("region us", "n1", "n2")]
     assert keyspaces(save(tmp_path / "h", events))["a"]["verdict"] == verdict
+
+
+@pytest.mark.parametrize("f, written, got, verdict", [
+    ("add", "milk", ["milk"], "PASS"),
+    ("add", "milk", [], "FAIL"),
+    ("incr", 2, 2, "PASS"),
+    ("incr", 2, 0, "FAIL"),
+    ("incr", 2, 999, "FAIL"),
+])
+def test_bounds_cover_sets_and_counters(f: str, written: object, got: object, verdict: str, tmp_path: Path) -> None:
+    events = [operation(1, f, written), operation(4, "read", got, max_staleness_ms=100)]
+    assert keyspaces(save(tmp_path / "h", events))["a"]["verdict"] == verdict
+
+
+def test_unjudged_reads_are_listed(tmp_path: Path) -> None:
+    events = [operation(1, "write", "x"), *(operation(at, "read", "x", max_staleness_ms=2000) for at in (2, 9))]
+    text = check(save(tmp_path / "h", events)).stdout
+    assert "1 reads with max_staleness" in text and "at ONE" not in text
+    text = check("--mode", "ap", save(tmp_path / "h", [*events, note("promises_overlap")])).stdout
+    assert "3 operations without an ap version" in text
+
+
+def test_an_experiment_vouches_only_for_what_it_checked(tmp_path: Path) -> None:
+    (tmp_path / "short.toml").write_text("""
+        length = "6s"
+        region = [{name = "us", nodes = 2}, {name = "eu", nodes = 1}]
+        round_trip = {us.eu = "10ms"}
+        keyspace = [{name = "bank", mode = "cp", leader_region = "us"}]
+        load = [{clients = 1, rate = 5, keys = 2, max_staleness = "1h"},
+                {workload = "counter", clients = 1, rate = 5, max_staleness = "2h"}]
+        step = [{at = "1s", for = "4s", cut = "eu / rest"}]
+        expect.bank.minority = "refused"
+    """)
+    done = subprocess.run([RIFT, "chaos", "run", "short.toml", "--on", "sim", "--seed", "1", "-o", "json"],
+                          cwd=tmp_path, capture_output=True, text=True)
+    [row] = json.loads(done.stdout)["rows"]
+    assert "cannot check refusals of reads: the cut is shorter than max_staleness" in row["reasons"]
+    assert {one["stale"] for one in row["by_region"] if one.get("max_staleness_ms") == "7200000"} == {None}
 
 
 def test_the_history_of_an_experiment_says_enough(tmp_path: Path) -> None:
