@@ -93,7 +93,7 @@ test("`rift lab --regions` offers its lessons, and saves its regions", async (t)
 test("the lab shows the regions of a running cluster, and the cuts of a shell", async (t) => {
   const cwd = newFolder();
   t.after(() => shell(`rift cluster down --dir ${cwd}/c`, cwd));
-  const lab = await startLab(t, ["cluster", "up", "--regions", "--lab", "--dir", `${cwd}/c`]);
+  const lab = await startLab(t, ["cluster", "up", "--regions", "--nodes", "3", "--lab", "--dir", `${cwd}/c`]);
   const { page, close } = await openPage(t, lab.url);
   await shows(page, "#latency tr", /^asia(<?\d+ ms){4}$/);
   shell(`rift net cut asia / rest --dir ${cwd}/c`, cwd);
