@@ -63,10 +63,10 @@ def requests() -> Iterator[tuple[Case, str, str]]:
         yield case, "write", case.write
 
 
-def measure(rift: Path, on: str, out: Path, seeds: int = SEEDS, seconds: int = SECONDS) -> Measurement:
+def measure(rift: Path, on: str, out: Path, seeds: int = SEEDS) -> Measurement:
     out.mkdir(parents=True, exist_ok=True)
     (out / "levels.toml").write_text(experiment())
-    done = subprocess.run([rift, "chaos", "sweep", out / "levels.toml", "--on", on, "--vary", f"length={seconds}s",
+    done = subprocess.run([rift, "chaos", "sweep", out / "levels.toml", "--on", on, "--vary", f"length={SECONDS}s",
                            "--seeds", str(seeds), "--out", out / on], stdout=subprocess.DEVNULL)
     if done.returncode != 0:
         sys.exit(f"rift chaos sweep exited with {done.returncode}; see {out / on}")

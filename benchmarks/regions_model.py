@@ -69,8 +69,8 @@ def experiment() -> str:
     for case in CASES:
         placement = f'copies = 3\nleader_region = "{LEADER}"' if case.mode == "cp" else "copies = 9"
         parts += [f'[[keyspace]]\nname = "{case.keyspace}"\nmode = "{case.mode}"\n{placement}\n{case.settings}',
-                  f'[[load]]\nkeyspace = "{case.keyspace}"\nclients = 1\nrate = 1\nkeys = 4\nwrites = 0.5\n{case.load}']
+                  f'[[load]]\nkeyspace = "{case.keyspace}"\nclients = 1\nrate = 0.5\nkeys = 2\nwrites = 0.5\n{case.load}']
         if case.read == "0":
             # Local reads are cheap. These drift against the writers' rhythm, and sample every age.
-            parts.append(f'[[load]]\nkeyspace = "{case.keyspace}"\nclients = 1\nrate = 1.618\nkeys = 4\nwrites = 0\n{case.load}')
+            parts.append(f'[[load]]\nkeyspace = "{case.keyspace}"\nclients = 1\nrate = 1.309\nkeys = 2\nwrites = 0\n{case.load}')
     return "\n".join(parts) + "\n"

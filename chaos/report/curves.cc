@@ -7,14 +7,26 @@
 
 #include "base/text.h"
 #include "chaos/report/curves_spread.h"
+#include "chaos/report/region_table.h"
 
 namespace rift::chaos::report {
+namespace {
+
+// The checker skips the reads of some workloads, and counts the others only for the whole keyspace.
+std::uint64_t judged_reads_of(const check::Row& row, const check::RegionFigures& figures) {
+  if (figures.is_write) return 0;
+  if (knows_stale_reads(row, {})) return figures.served;
+  const auto is_total = [](const check::RegionFigures& one) { return one.region.empty() && !one.is_write; };
+  return is_total(figures) && std::ranges::count_if(row.regions, is_total) == 1 ? row.measured.staleness.reads : 0;
+}
+
+}  // namespace
 
 std::vector<SweptFigures> swept_figures(const check::Results& results) {
   std::vector<SweptFigures> all;
   for (const check::Row& row : results.rows) {
     for (const check::RegionFigures& figures : row.regions)
-      all.push_back({row.keyspace, figures, row.measured.staleness.reads > 0 || figures.stale > 0});
+      all.push_back({row.keyspace, figures, judged_reads_of(row, figures)});
   }
   return all;
 }
@@ -51,7 +63,6 @@ std::optional<double> measure_of(const SweptFigures& swept, SweptMeasure measure
   const auto share = [](std::uint64_t part, std::uint64_t whole) {
     return whole > 0 ? Value(100 * static_cast<double>(part) / static_cast<double>(whole)) : std::nullopt;
   };
-  const bool has_judged_reads = !of.is_write && of.served > 0 && swept.knows_staleness;
   switch (measure) {
     case SweptMeasure::median:
       return ms(of.median);
@@ -60,9 +71,9 @@ std::optional<double> measure_of(const SweptFigures& swept, SweptMeasure measure
     case SweptMeasure::served:
       return share(of.served, of.attempts);
     case SweptMeasure::stale:
-      return has_judged_reads ? share(of.stale, of.served) : std::nullopt;
+      return share(of.stale, swept.judged);
     case SweptMeasure::stale_age:
-      return has_judged_reads ? ms(of.stale_age_max) : std::nullopt;
+      return swept.judged > 0 || of.stale > 0 ? ms(of.stale_age_max) : std::nullopt;
     case SweptMeasure::lost:
       return of.is_write && of.lost ? Value(static_cast<double>(*of.lost)) : std::nullopt;
   }

@@ -17,7 +17,7 @@ struct SweptParameter {
 struct SweptFigures {
   std::string keyspace;
   check::RegionFigures figures;
-  bool knows_staleness = false;  // some workloads have no reads that the checker can judge
+  std::uint64_t judged = 0;  // reads that were checked for staleness; 0: none, or unknown
 };
 std::vector<SweptFigures> swept_figures(const check::Results& results);
 

@@ -55,7 +55,8 @@ SweptJson swept_record(const SweptFigures& swept) {
           {"served_in_fault", of.served_in_fault},
           {"median_ms", measured(SweptMeasure::median)},
           {"p99_ms", measured(SweptMeasure::p99)},
-          {"stale", only_if(measure_of(swept, SweptMeasure::stale).has_value(), of.stale)},
+          {"judged", only_if(swept.judged > 0, swept.judged)},
+          {"stale", only_if(measure_of(swept, SweptMeasure::stale_age).has_value(), of.stale)},
           {"stale_age_max_ms", measured(SweptMeasure::stale_age)},
           {"lost", only_if(of.is_write && of.lost, of.lost.value_or(0))}};
 }

@@ -112,7 +112,8 @@ Result<void> apply_values(const std::vector<Variation>& variations, Point& point
   set_duration(draft.top(), "length", length);
   Node::List& steps = draft.tables("step");
   for (auto idle = idle_steps.rbegin(); idle != idle_steps.rend(); ++idle) steps.erase(steps.begin() + *idle);
-  draft = with_promises_only(std::move(draft));
+  if (std::ranges::all_of(steps, [](Node& step) { return find(step, "heal") != nullptr; }))
+    draft = with_promises_only(std::move(draft));
   TRY(parse_without_position(draft));
   return {};
 }

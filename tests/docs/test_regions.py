@@ -16,7 +16,7 @@ import regions  # noqa: E402
 @pytest.fixture(scope="module")
 def simulated(tmp_path_factory: pytest.TempPathFactory) -> regions.Measurement:
     build = Path(os.environ.get("RIFT_BUILD", TOP / "build/release"))
-    return regions.measure(build / "rift", "sim", tmp_path_factory.mktemp("regions"), seeds=1, seconds=20)
+    return regions.measure(build / "rift", "sim", tmp_path_factory.mktemp("regions"), seeds=1)
 
 
 def test_each_median_is_what_its_round_trips_need(simulated: regions.Measurement) -> None:

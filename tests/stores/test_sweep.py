@@ -74,6 +74,20 @@ def test_an_anomaly_must_show_at_every_point_unless_only_promises_count() -> Non
     assert sweep(*words, "--promises-only").returncode == 0
 
 
+def test_a_step_of_strength_zero_leaves_the_expectations_about_other_steps() -> None:
+    Path("e.toml").write_text(FILE.replace('"80ms"}', '"80ms"}, {at = "1s", for = "5s", cut = "n3 / rest"}')
+                              + 'expect.carts.minority = "refused"')
+    assert sweep("--vary", "step.1.by=0ms", "--seeds", "1").returncode == 4
+
+
+def test_unchecked_reads_do_not_dilute_the_stale_share() -> None:
+    Path("e.toml").write_text(FILE.replace("load = [", 'load = [{workload = "counter", clients = 1}, '))
+    done = sweep("--vary", "load.1.rate=20", "--seeds", "1")
+    row = saved()[1][0]
+    assert 0 < int(row["judged"]) < int(row["served"]) / 2
+    assert f" {100 * int(row['stale']) / int(row['judged']):.0f} " in done.stdout
+
+
 @pytest.mark.parametrize("words, message", [
     ("load.1.level=one,mojority", "did you mean 'majority'"), ("seed=1,2", "--seeds"), ("set.x=1", "no parameter 'x'"),
     ("nodes=3 --region mars", "no region 'mars'"), ("nodes=3..9 --seeds 1000", "fewer"),
