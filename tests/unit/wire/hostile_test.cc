@@ -188,8 +188,8 @@ TEST(HostileMessages, EnumerationsHaveTheirRange) {
     request.level = static_cast<Level>(level);
     return decode_message(encode_message(Forward{request}));
   };
-  EXPECT_TRUE(with_level(4).has_value());
-  expect_corruption(with_level(5), "level");
+  EXPECT_TRUE(with_level(6).has_value());
+  expect_corruption(with_level(7), "level");
   for (const unsigned verb : {0U, 17U, 31U, 34U, 255U}) {
     Request request = samples::request();
     request.verb = static_cast<Verb>(verb);
