@@ -79,7 +79,7 @@ function makeRegion(region, { x, y }, pressable) {
   const area = svg("g", { id: `region-${name}` }, svg("circle", { cx: x, cy: y, r }), makeTag(short, { x, y: y + r + 4 }));
   painters.push(() => {
     const isCut = outward().state === "cut";
-    set(area, { class: isCut ? "region cut" : "region", "aria-label": `${isCut ? "Reconnect" : "Cut off"} ${name}` });
+    set(area, { class: isCut ? "region cut" : "region", "aria-label": `${isCut ? "Reconnect" : "Cut off"} ${short}` });
   });
   return pressable(area, () => (outward().state === "cut" ? act("heal", { troubles: outward().troubles }) : splitOff(nodes)));
 }
