@@ -188,7 +188,8 @@ Result<std::string> admin_endpoint(const Target& target) {
   if (!target.via.empty()) return endpoints.front();
   std::string cause;
   for (const std::string& endpoint : endpoints) {
-    AdminClient admin(endpoint, std::chrono::milliseconds(50));
+    // The last one delays no other, so its call has time for a handshake with a distant node.
+    AdminClient admin(endpoint, std::chrono::milliseconds(endpoint == endpoints.back() ? 1500 : 50));
     const auto reached = admin.wait_until_reachable(reach_limit);
     if (reached) return endpoint;
     // The credentials cannot be read.
