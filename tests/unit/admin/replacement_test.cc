@@ -38,7 +38,10 @@ TEST(CheckReplacement, NeedsTheOtherReplicasOfTheRegion) {
   Cluster cluster({n3, n4, NodeId(5)}, {n1, n2, n3, n4, NodeId(5)});
   cluster.voters.clear();
   cluster.survey.groups.front().mode = Mode::ap;
-  for (const std::uint32_t node : {3U, 4U, 5U}) cluster.holds({.node = node, .role = ReplicaRole::owner});
+  for (const std::uint32_t node : {3U, 4U, 5U}) {
+    cluster.holds({.node = node, .role = ReplicaRole::owner});
+    cluster.follows_the_map(NodeId(node));
+  }
   EXPECT_EQ(why_not_replaced(cluster, n1), "");
   for (auto& [node, member] : cluster.survey.catalog.members) member.region = node <= n3 ? "us" : "eu";
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2)"));
