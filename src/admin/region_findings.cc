@@ -25,6 +25,7 @@ class RegionExamination {
     report_configurations();
     if (topology::has_regions(map_)) {
       report_silent_regions();
+      report_cut_regions();
       report_keyspaces();
     } else if (topology::names_regions(map_)) {
       const std::vector<NodeId> nodes = unlabelled_members(map_);
@@ -58,6 +59,24 @@ class RegionExamination {
       report("no node of " + region + " responds",
              "bring it back; only if it is gone for good: rift members recover --lost " + names_of(nodes, ","),
              Diagnosis::Severity::problem);
+    }
+  }
+
+  void report_cut_regions() {
+    std::vector<NodeId> responding;
+    for (const auto& [node, reply] : survey_.nodes) {
+      if (reply) responding.push_back(node);
+    }
+    const auto groups = topology::by_region(map_, responding);
+    for (const auto& [region, nodes] : groups) {
+      bool has_link = groups.size() == 1;
+      for (const NodeId inside : nodes) {
+        for (const NodeId other : responding)
+          has_link = has_link || (!holds(nodes, other) && survey_.are_connected(inside, other));
+      }
+      if (!has_link)
+        report(region + " is cut off, so its nodes serve only what needs no other region",
+               "restore its links; on a local cluster: rift net heal", Diagnosis::Severity::problem);
     }
   }
 

@@ -200,7 +200,7 @@ std::optional<Response> Core::refuse_out_of_reach(const Request& request, Level 
       return refuse(request.id, Code::level_unreachable,
                     fmt::format("level {} needs {} of the replicas of {} in {}, but {} can reach {}", to_string(level),
                                 few->needed, options.name, few->region, to_string(self()), few->counted),
-                    "use another consistency level, or another node");
+                    "use another consistency level until those replicas are back");
     }
   }
   if (reachable >= needed && placement.owners_meet(level, is_reached)) return std::nullopt;

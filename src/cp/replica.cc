@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "cp/storage/start.h"
+#include "topology/regions.h"
 
 namespace rift::cp {
 namespace {
@@ -19,6 +20,18 @@ LogIndex committed_by(const wire::CpMessage& message) {
   return append != nullptr ? append->commit : LogIndex();
 }
 
+// In a new group, the leader region gets to campaign first.
+Duration first_campaign_delay(const Options& options, Term term) {
+  if (!options.view || !options.view->catalog || term != Term(1)) return {};
+  const topology::Catalog& map = *options.view->catalog;
+  for (const auto& [name, keyspace] : map.keyspaces) {
+    if (keyspace.leader_region.empty() || keyspace.leader_region == region_of(map, options.self)) continue;
+    if (std::ranges::count(keyspace.partitions, options.partition, &topology::Partition::id) > 0)
+      return options.raft.election_timeout_max;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<CpReplica>> CpReplica::create(Options options, Turn& turn) {
@@ -29,7 +42,8 @@ Result<std::unique_ptr<CpReplica>> CpReplica::create(Options options, Turn& turn
   options.raft.check_invariants = options.check_invariants;
   const Time now = turn.now().steady;
   const LogMeter meter(options.compaction, found.floor.index, found.applied.index);
-  auto raft = TRY(raft::Raft::create(options.raft, std::move(found.raft), turn.random().fork(), now));
+  const Time timer_start = now + first_campaign_delay(options, found.raft.hard_state.term);
+  auto raft = TRY(raft::Raft::create(options.raft, std::move(found.raft), turn.random().fork(), timer_start));
   const bool has_leftovers = TRY(has_other_generations(space, turn));
   const topology::ViewPtr view = options.view;
   std::unique_ptr<CpReplica> replica(new CpReplica(Core{.options = std::move(options),

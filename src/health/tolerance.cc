@@ -88,7 +88,7 @@ std::string describe_regions(const Survey& survey, const topology::Keyspace& key
   std::vector<std::string> each;
   for (const auto& [region, margin] : regional_margins_of(survey, keyspace))
     each.push_back(margin < 0 ? "QUORUM LOST in " + region : fmt::format("{} in {}", margin, region));
-  return fmt::format("; at regional levels: {}", fmt::join(each, ", "));
+  return fmt::format("; failures tolerated at regional levels: {}", fmt::join(each, ", "));
 }
 
 }  // namespace

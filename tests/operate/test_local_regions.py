@@ -23,6 +23,8 @@ def test_the_round_trips_survive_a_heal_and_a_restart() -> None:
         rift("put k v --ks bank --via n3")
         assert rift.json("net cut far / rest")["groups"] == "{n3} {n1 n2}"
         rift("put k v --ks carts --via n3")
+        eventually(lambda: "far is cut off" in rift.attempt("doctor").stdout, "the doctor names the region")
+        assert "no more than ONE" in rift.attempt("keyspace create few --mode ap --write local_majority").stderr
         rift("net heal")
         assert seconds_of_a_write_to_all_regions(rift) >= 0.3
         assert {link["pieces_slowed"] for link in rift.json("net show")["links"]} == {"0"}

@@ -156,6 +156,19 @@ TEST_F(Distance, ALocalRequestIsNotForwardedToAnotherRegion) {
   EXPECT_EQ(refused, 2);
 }
 
+TEST_F(Distance, TheFirstLeadersAreInTheLeaderRegion) {
+  start();
+  MUST(cluster->create_keyspace({.name = "new", .partitions = 16, .leader_region = "asia"}));
+  world.run_for(3s);
+  const auto leads = [](const ReplicaStatus& it) {
+    return it.name.starts_with("new/") && it.role == ReplicaRole::leader;
+  };
+  const auto led_by = [&](std::uint32_t n) {
+    return std::ranges::count_if(cluster->status(NodeId(n)).replicas, leads);
+  };
+  EXPECT_EQ(led_by(5) + led_by(6), 16);
+}
+
 TEST_F(Distance, LeadersFollowTheLeaderRegionAndReturnToIt) {
   start();
   EXPECT_EQ(leader_region(), "us");

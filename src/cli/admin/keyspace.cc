@@ -169,6 +169,16 @@ bool names_regional_level(const KeyspaceOptions& options) {
          is_regional(level_of(options.write).value_or(Level::unspecified));
 }
 
+void warn_of_few_replicas(const topology::Catalog& map, const topology::Keyspace& keyspace) {
+  const std::size_t regions = topology::by_region(map, topology::active_members(map)).size();
+  const bool is_local = keyspace.read == Level::local_majority || keyspace.write == Level::local_majority;
+  if (is_local && regions > 1 && keyspace.copies < 2 * regions)
+    tell(
+        "LOCAL_MAJORITY promises no more than ONE in a region with fewer than two replicas; use --replication-factor "
+        "{}\n",
+        3 * regions);
+}
+
 // Makes the change, unless the node would ignore a part of it.
 template <class Change>
 Result<topology::Catalog> change_keyspace(const Context& context, const KeyspaceOptions& options, AdminClient& node,
@@ -182,6 +192,8 @@ Result<topology::Catalog> change_keyspace(const Context& context, const Keyspace
   });
   if (map && names_regional_level(options) && !topology::has_regions(*map))
     tell("Regional levels mean MAJORITY until every member has a region; see rift members label --help\n");
+  if (const topology::Keyspace* keyspace = map ? map->find(options.name) : nullptr)
+    warn_of_few_replicas(*map, *keyspace);
   return map;
 }
 

@@ -119,7 +119,9 @@ Exit show_connect_error(const Context& context, const Target& target, const Erro
                       "administrator creates tokens with `rift auth add NAME`");
   // Starting a cluster does not help against an unknown region.
   const bool may_be_region = error.code == Code::invalid && !target.region.empty();
-  const Exit exit = show_error(context.format, error, may_be_region ? "" : with_remedy(target, try_cluster(target)));
+  const bool may_be_node = error.code == Code::invalid && !target.via.empty();
+  const Exit exit =
+      show_error(context.format, error, may_be_region || may_be_node ? "" : with_remedy(target, try_cluster(target)));
   return error.code == Code::invalid ? Exit::usage : exit;
 }
 
