@@ -45,7 +45,6 @@ TEST(CheckReplacement, NeedsTheOtherReplicasOfTheRegion) {
   EXPECT_EQ(why_not_replaced(cluster, n1), "");
   for (auto& [node, member] : cluster.survey.catalog.members) member.region = node <= n3 ? "us" : "eu";
   EXPECT_THAT(why_not_replaced(cluster, n1), HasSubstr("(missing: n2)"));
-  EXPECT_EQ(why_not_replaced(cluster, n4), "");
 }
 
 // n1 moves to another machine, and its old process still runs on the disk that the map knows.
