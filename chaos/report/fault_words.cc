@@ -66,6 +66,7 @@ Words words_of(const fault::Cut& cut, const Geography& geography) {
       return words("the clients could not reach " + people(groups[1 - i], geography));
   }
   std::vector<std::string> sides;
+  sides.reserve(groups.size());
   for (const fault::Nodes& group : groups) sides.push_back(regions_named(without_clients(group), geography));
   if (sides.size() >= 2 && std::ranges::count(sides, "") == 0) {
     if (sides.size() > 2) return words(fmt::format("the network was split into {}", fmt::join(sides, " | ")));

@@ -36,7 +36,7 @@ Cells region_heads(const Story& story) {
 }
 
 std::string region_remark(const Story& story) {
-  const std::string text = "The figures cover the whole run; times are those of served requests.";
+  std::string text = "The figures cover the whole run; times are those of served requests.";
   if (!has_fault_shares(story)) return text;
   return fmt::format("{} In fault: the share served during the faults, without the first {} after each change.", text,
                      in_seconds(story.timeline.grace()));

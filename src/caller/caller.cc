@@ -102,7 +102,7 @@ PartitionId partition_of(const ClientId& client, const std::map<PartitionId, Ses
 }  // namespace
 
 Caller::Caller(Options options, Rng rng)
-    : options_(options), rng_(rng), router_(options.region), read_own_(options.read_own) {
+    : options_(std::move(options)), rng_(rng), router_(options_.region), read_own_(options_.read_own) {
   options_.attempt_timeout = std::max(options_.attempt_timeout, attempt_timeout_min);
   if (!options_.retry) options_.retry_policy.attempts_max = 1;
 }

@@ -23,6 +23,7 @@ Result<std::vector<experiment::Experiment>> swept(const Texts& arguments) {
   const Draft draft = TRY(Draft::as_written(experiment::parse_experiment(swept_file, "e").value()));
   const auto points = TRY(points_of(draft, variations));
   std::vector<experiment::Experiment> all;
+  all.reserve(points.size());
   for (const Point& point : points) all.push_back(TRY(point.draft.parse()));
   return all;
 }
