@@ -44,6 +44,7 @@ Response refuse_verb(const Request& request) {
     case Verb::remove:
     case Verb::expire:
     case Verb::verify:
+    case Verb::two_phase:
       break;
   }
   return refuse(request.id, Code::unsupported,
@@ -204,6 +205,7 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
     case Verb::compact:
     case Verb::expire:
     case Verb::verify:
+    case Verb::two_phase:
       turn.reply(refuse_verb(request));
       return {};
   }

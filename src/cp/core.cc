@@ -1,8 +1,23 @@
 #include "cp/core.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 namespace rift::cp {
+namespace {
+
+std::string name_in(const topology::ViewPtr& view, PartitionId id) {
+  if (view && view->catalog) {
+    for (const auto& [name, keyspace] : view->catalog->keyspaces) {
+      const auto found = std::ranges::find(keyspace.partitions, id, &topology::Partition::id);
+      if (found != keyspace.partitions.end()) return topology::partition_name(keyspace, *found);
+    }
+  }
+  return fmt::format("partition {}", id.value());
+}
+
+}  // namespace
 
 void UnappliedEntries::add(LogIndex index, const Bytes& payload) {
   entries_.emplace_back(index, payload);
@@ -53,6 +68,16 @@ Response Core::refusal(RequestId id, Code code, std::string why, std::string hin
   Response response = refuse(id, code, std::move(why), std::move(hint));
   response.receipt = receipt(Level::unspecified);
   return response;
+}
+
+Response Core::refusal_for_lock(RequestId id, const OpenTxn* blocker, Time now) const {
+  if (blocker == nullptr)
+    return refusal(id, Code::overloaded, "other transactions are waiting for the same key of " + options.name, "retry");
+  const std::string home = name_in(view, blocker->record.home);
+  return refusal(id, Code::overloaded,
+                 fmt::format("a transaction has locked the key in {} for {:.1f} s, and waits for the decision of {}",
+                             options.name, to_seconds(now - blocker->seen_at), home),
+                 now < blocker->overdue_at() ? "retry" : home + " may have no quorum; run `rift doctor`");
 }
 
 // As in "n1 reaches 2 of 5 voters of bank/0, needs 3, for 14 s".

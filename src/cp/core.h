@@ -24,6 +24,7 @@ struct Counters {
   std::uint64_t reads_local = 0, reads_linearizable = 0, read_rounds = 0, read_retries = 0;
   std::uint64_t compactions = 0, snapshots_sent = 0, snapshots_installed = 0, snapshots_damaged = 0, healed = 0;
   std::uint64_t watch_answers = 0, messages_dropped = 0, superseded = 0, unknown = 0, refused = 0, role_changes = 0;
+  std::uint64_t txn_conflicts = 0;
 };
 
 // What one call into CpReplica (submit, receive, tick and so on) works with. One round of the shard
@@ -59,6 +60,8 @@ struct Core {
   Receipt receipt(Level asked) const;
   // `why` and `hint` are texts for people: the reason, and what to try.
   Response refusal(RequestId id, Code code, std::string why, std::string hint = {}) const;
+  // For a request that cannot wait any longer for `blocker`; null: for others that want its keys.
+  Response refusal_for_lock(RequestId id, const OpenTxn* blocker, Time now) const;
   std::string why_no_leader(Time now) const;
   // False on a new replica: it must not serve reads or watches, because its state is still empty.
   bool has_copy() const { return raft.config() != nullptr; }
@@ -82,6 +85,8 @@ struct Core {
   topology::ViewPtr view{};  // null: the node has told none yet
   Health health = Health::good;
   UnreadableState unreadable{};
+  KeyLocks read_claims{};  // new prepares wait for these keys (read/read_intents.cc)
+  Time last_run{};         // of the replica
   Counters counters{};
 };
 

@@ -86,6 +86,7 @@ CpReplica::CpReplica(Core core, LogWriter writer, LogMeter meter, bool has_lefto
 template <class Verb>
 void CpReplica::run(Turn& turn, Verb verb) {
   if (stopped_) return;
+  core_.last_run = turn.now().steady;
   StoredLog log(core_.space, turn);
   Round round{.turn = turn, .context = {.now = turn.now().steady, .log = log, .recorder = turn.recorder()}};
   if (const raft::Config* config = core_.raft.config(); config != nullptr && core_.view) {

@@ -78,6 +78,7 @@ class CpReplica final : public Replica {
   std::vector<NodeId> departed(Time now) const { return membership_.departed(now); }
 
   bool is_leader() const { return core_.raft.is_leader(); }
+  const TxnTable& txns() const { return core_.applier.txns(); }
   const wire::AppliedRecord& applied() const { return core_.applier.applied(); }
 
  private:

@@ -2,6 +2,33 @@
 #include "cp/replica.h"
 
 namespace rift::cp {
+namespace {
+
+// A partition that has never met a transaction across partitions reports none of these.
+void count_transactions(const Core& core, std::size_t waiting, std::map<std::string, std::uint64_t>& counters) {
+  const TxnTable& txns = core.applier.txns();
+  if (txns.open().empty() && txns.releases() == 0 && core.applier.applied().txn_commits == 0) return;
+  counters.insert({{"intents", 0},
+                   {"intents_stuck", 0},
+                   {"txn_commits", core.applier.applied().txn_commits},
+                   {"txn_conflicts", core.counters.txn_conflicts},
+                   {"txn_decisions", 0},
+                   {"txn_waiting", waiting}});
+  const OpenTxn* oldest = nullptr;
+  for (const auto& [id, txn] : txns.open()) {
+    ++counters[txn.is_intent() ? "intents" : "txn_decisions"];
+    if (!txn.is_intent()) continue;
+    if (core.last_run >= txn.stuck_at()) ++counters["intents_stuck"];
+    if (oldest == nullptr || txn.record.index < oldest->record.index) oldest = &txn;
+  }
+  if (oldest == nullptr) return;
+  counters["intent_age_ms"] =
+      static_cast<std::uint64_t>((core.last_run - oldest->seen_at) / std::chrono::milliseconds(1));
+  counters["intent_home"] = oldest->record.home.value();
+}
+
+}  // namespace
+
 CpReplica::Standing CpReplica::standing() const {
   const raft::Config* config = core_.raft.config();
   const bool is_sound = !stopped_ && core_.health != Health::quarantined && core_.health != Health::recovering &&
@@ -79,6 +106,7 @@ ReplicaStatus CpReplica::status() const {
       {"watches", watches_.size()},
       {"writes", core_.counters.writes},
   };
+  count_transactions(core_, writes_.waiting_for_locks(), status.counters);
   if (core_.lag.lags() || incoming_.is_receiving()) status.counters["lags"] = 1;
   if (incoming_.is_receiving())
     status.counters.insert(

@@ -40,6 +40,7 @@ Kind kind_of(Verb verb) {
     case Verb::remove:
     case Verb::expire:
     case Verb::verify:
+    case Verb::two_phase:
       break;
   }
   return Kind::other;

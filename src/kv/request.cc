@@ -124,7 +124,8 @@ Result<void> validate_operands(const Request& request) {
     return fail(Code::invalid, needs_steps ? "the transaction or multi-get has no operations"
                                            : "only a transaction or multi-get accepts steps");
   }
-  const std::size_t most = request.verb == Verb::multi_get ? limits::batch_ops_max : limits::txn_operations_max;
+  const bool only_gets = total == operands.then_steps.size() && !has_write(operands);
+  const std::size_t most = request.verb == Verb::multi_get || only_gets ? txn_gets_max : limits::txn_operations_max;
   if (total > most)
     return fail(Code::too_large, fmt::format("the request has {} operations, the limit is {}", total, most));
   if (request.verb == Verb::multi_get && total > operands.then_steps.size())
@@ -214,6 +215,11 @@ Result<void> validate_staleness(const Request& request) {
 }
 
 }  // namespace
+
+bool has_write(const Operands& txn) {
+  const auto writes = [](const Step& step) { return step.verb != Verb::get; };
+  return std::ranges::any_of(txn.then_steps, writes) || std::ranges::any_of(txn.else_steps, writes);
+}
 
 Result<void> validate(const Request& request) {
   TRY(validate_enums(request));

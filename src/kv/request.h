@@ -6,11 +6,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/boxed.h"
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/outcome.h"
 #include "base/result.h"
 #include "base/time.h"
@@ -37,9 +39,11 @@ enum class Verb : std::uint8_t {
   // Written into the log by a leader; never a request.
   expire = 32,  // deletes keys whose time to live has ended
   verify = 33,  // carries a hash of the state, for comparison
+  // Sent by a node, never by a client: a message of two-phase commit (wire/two_phase.h).
+  two_phase = 34,
 };
 
-constexpr bool is_internal(Verb verb) { return verb == Verb::expire || verb == Verb::verify; }
+constexpr bool is_internal(Verb verb) { return verb >= Verb::expire && verb <= Verb::two_phase; }
 // Also true for resolve and compact: in cp, they go through the log like every write.
 constexpr bool is_write(Verb verb) {
   return verb != Verb::get && verb != Verb::multi_get && verb != Verb::scan && verb != Verb::watch;
@@ -105,6 +109,16 @@ struct Step {
   friend bool operator==(const Step&, const Step&) = default;
 };
 
+// One partition of a txn across partitions.
+struct TxnPart {
+  PartitionId partition{};
+  LogIndex index{};  // a read with this token sees the txn
+  // Of its write there. 0: it wrote nothing, or the answer was made before that partition applied
+  // it. The versions of its written items then lack that revision too.
+  Revision revision{};
+  friend bool operator==(const TxnPart&, const TxnPart&) = default;
+};
+
 // Operands of the verbs that need more than a key and a value. The verb determines which fields
 // count; the others keep their defaults.
 struct Operands {
@@ -130,8 +144,17 @@ struct Operands {
   Bytes context{};
   bool is_bulk = false;  // txn, multi_get: see kv/bulk.h
   Bytes rows{};          // put in cp: Item::rows of a dump
+  // A bulk txn across partitions: `revision` for each of them. It never leaves the node.
+  std::vector<TxnPart> read_at{};
   friend bool operator==(const Operands&, const Operands&) = default;
 };
+
+bool has_write(const Operands& txn);  // in either branch
+// A txn without compares, writes and else_steps may have this many gets.
+constexpr std::size_t txn_gets_max = limits::batch_ops_max;
+// A txn must not read more than fits into one request.
+constexpr std::size_t txn_answer_bytes_max = limits::value_bytes_max + limits::key_bytes_max;
+constexpr std::string_view why_txn_reads_too_much = "the transaction reads more data than fits in one response";
 
 // Names the write that a value comes from. cp fills the revisions. ap fills the hybrid logical
 // clock (hlc) and the dot, which is the write's unique name.
@@ -305,6 +328,8 @@ struct Results {
   // A watch over all partitions: the one that this answer is about. `revision` and `compacted` are
   // revisions of this partition only.
   PartitionId partition{};
+  // A txn across partitions. `revision` and the receipt then refer to that of Request::key.
+  std::vector<TxnPart> parts{};
   friend bool operator==(const Results&, const Results&) = default;
 };
 

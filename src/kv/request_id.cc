@@ -12,7 +12,8 @@ namespace {
 // No client that counts its operations from 1 gets this far.
 constexpr std::uint64_t request_id_sequence = std::uint64_t{1} << 62;
 
-// The order of the steps of a txn may differ from one process to the next.
+}  // namespace
+
 ByteView least_key(const Request& request) {
   ByteView least = request.key;
   if (!request.operands) return least;
@@ -21,8 +22,6 @@ ByteView least_key(const Request& request) {
   for (const Step& step : request.operands->else_steps) least = std::min(least, step.key.view());
   return least;
 }
-
-}  // namespace
 
 Result<OpId> op_of_request_id(ByteView id, const Request& request) {
   if (id.size() > request_id_bytes_max) {

@@ -17,5 +17,7 @@ bool is_of_request_id(const OpId& op);
 
 // The answer to a write with a request id in an ap keyspace, unless that holds counters.
 Response refuse_request_id(RequestId id, const std::string& keyspace);
+// The key to which a request id belongs. The order of the steps of a txn may differ in a retry.
+ByteView least_key(const Request& request);
 
 }  // namespace rift

@@ -86,11 +86,11 @@ bool Node::is_idle() const {
   return pending == 0;
 }
 
-// Waits for forwarded requests too. They do not make the stop unclean, because other nodes carry
-// them out.
+// Waits for forwarded requests and transactions too. They do not make the stop unclean, because
+// other nodes carry them out.
 void Node::wait_until_idle(Time give_up, Task done) {
   const Time now = loop_.now().steady;
-  if (is_idle() && (now >= give_up || !router_.has_forwards())) {
+  if (is_idle() && (now >= give_up || (!router_.has_forwards() && !transactions_.is_busy()))) {
     leave_clean_mark(give_up, std::move(done));
   } else if (now >= give_up) {
     LOG_WARN(env_.log, "node.unclean_stop",

@@ -28,6 +28,7 @@
 #include "node/peers/peers.h"
 #include "node/routing/fan_out.h"
 #include "node/routing/router.h"
+#include "node/txn/transactions.h"
 #include "wire/node_messages.h"
 
 namespace rift::node {
@@ -99,7 +100,10 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void on_reply(Response response, bool last) override { router_.on_reply(std::move(response), last); }
   void on_applied(const env::WriteBatch& batch, std::size_t first) override;
   void on_stopped(PartitionId partition, const std::string& why) override { router_.on_stopped(partition, why); }
-  void on_flush() override { router_.flush(); }
+  void on_flush() override {
+    transactions_.deliver();
+    router_.flush();
+  }
   void check_invariants() const override {
     router_.check_invariants();
     fan_out_.check_invariants();
@@ -209,6 +213,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   MapFollower map_;
   Router router_;
   FanOut fan_out_{router_, map_};
+  Transactions transactions_{router_, loop_, map_};
   Peers peers_;
   ReplicaHost replicas_;
   Liveness liveness_;

@@ -145,6 +145,7 @@ void fill_verb(const Request& request, v1::Operation& operation) {
       return fill_elements(operands, *operation.mutable_remove()->mutable_elements());
     case Verb::expire:
     case Verb::verify:
+    case Verb::two_phase:
       return;  // never a request
   }
 }

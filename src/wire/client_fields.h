@@ -165,6 +165,12 @@ void fields(auto& io, Is<Event> auto& m) {
   io.message(5, m.version);
 }
 
+void fields(auto& io, Is<TxnPart> auto& m) {
+  io.scalar(1, m.partition);
+  io.scalar(2, m.index);
+  io.scalar(3, m.revision);
+}
+
 void fields(auto& io, Is<Results> auto& m) {
   io.scalar(1, m.succeeded);
   io.messages(2, m.items, limits::batch_ops_max);
@@ -173,6 +179,19 @@ void fields(auto& io, Is<Results> auto& m) {
   io.scalar(5, m.compacted);
   io.scalar(6, m.deleted);
   io.messages(7, m.events, limits::watch_events_max);
+  io.messages(8, m.parts, limits::partitions_per_keyspace_max);
+}
+
+void fields(auto& io, Is<DedupOutcome> auto& m) {
+  io.required(1, m.sequence);
+  io.enumeration(2, m.code);
+  io.scalar(3, m.revision);
+  io.scalar(4, m.seen_found);
+  io.scalar(5, m.seen_omitted);
+  io.bytes(6, m.seen);
+  io.scalar(7, m.create_revision);
+  io.scalar(8, m.version);
+  io.maybe_message(9, m.results);
 }
 
 void fields(auto& io, Is<Response> auto& m) {

@@ -9,6 +9,7 @@
 #include "raft/types.h"
 #include "topology/catalog.h"
 #include "wire/ap_messages.h"
+#include "wire/two_phase.h"
 
 namespace rift::wire::proto {
 
@@ -40,5 +41,8 @@ constexpr bool is_valid(topology::MemberState v) {
 constexpr bool is_valid(StoreReason v) { return within(v, StoreReason::write, StoreReason::stand_in); }
 constexpr bool is_valid(topology::Role v) { return within(v, topology::Role::read, topology::Role::admin); }
 constexpr bool is_valid(StoreResult v) { return within(v, StoreResult::stored, StoreResult::refused); }
+constexpr bool is_valid(TxnPhase v) { return within(v, TxnPhase::prepare, TxnPhase::forget); }
+constexpr bool is_valid(TxnBranch v) { return within(v, TxnBranch::none, TxnBranch::else_steps); }
+constexpr bool is_valid(TxnRecord::Kind v) { return within(v, TxnRecord::Kind::intent, TxnRecord::Kind::commit); }
 
 }  // namespace rift::wire::proto

@@ -15,6 +15,9 @@ constexpr char dedup_tag = 'c';
 constexpr char applied_tag = 'a';
 constexpr char page_tag = 'p';
 constexpr char garbage_tag = 'g';
+constexpr char txn_tag = 't';
+constexpr char txn_commit_tag = 'u';
+constexpr char abort_floor_tag = 'v';
 constexpr char merkle_tag = 'm';
 constexpr char dirty_tag = 'x';                // bulk hints
 constexpr std::size_t state_prefix_bytes = 9;  // partition, generation, tag
@@ -30,6 +33,12 @@ std::string state_prefix(PartitionId partition, Generation generation, char tag,
   put_u32(key, partition.value());
   put_u32(key, generation.value());
   key.push_back(tag);
+  return key;
+}
+
+std::string numbered_key(PartitionId partition, Generation generation, char tag, std::uint32_t number) {
+  std::string key = state_prefix(partition, generation, tag, 4);
+  put_u32(key, number);
   return key;
 }
 
@@ -221,6 +230,34 @@ std::string cp_garbage_key(PartitionId partition, Generation generation, std::ui
   std::string key = state_prefix(partition, generation, garbage_tag, 8);
   put_u64(key, number);
   return key;
+}
+
+std::string cp_txn_key(PartitionId partition, Generation generation, std::uint32_t slot) {
+  return numbered_key(partition, generation, txn_tag, slot);
+}
+
+env::Range cp_txn_range(PartitionId partition, Generation generation) {
+  return range_of(state_prefix(partition, generation, txn_tag, 0));
+}
+
+Result<std::uint32_t> parse_cp_txn_key(ByteView key) {
+  KeyReader reader(TRY(after_state_prefix(key, txn_tag)));
+  const std::uint32_t slot = TRY(reader.u32());
+  if (!reader.rest().empty())
+    return fail(Code::corruption, "corrupt storage key: trailing bytes in the key of a transaction");
+  return slot;
+}
+
+std::string cp_txn_commit_key(PartitionId partition, Generation generation, std::uint32_t slot) {
+  return numbered_key(partition, generation, txn_commit_tag, slot);
+}
+
+env::Range cp_txn_commit_range(PartitionId partition, Generation generation) {
+  return range_of(state_prefix(partition, generation, txn_commit_tag, 0));
+}
+
+std::string cp_abort_floor_key(PartitionId partition, Generation generation, PartitionId participant) {
+  return numbered_key(partition, generation, abort_floor_tag, participant.value());
 }
 
 std::string ap_data_key(PartitionId partition, Generation generation, ByteView user_key) {

@@ -64,6 +64,14 @@ std::string cp_applied_key(PartitionId partition, Generation generation);
 // The pages of row trees, by rows::page_name(), and the stack of rows::Garbage, from 1.
 std::string cp_page_key(PartitionId partition, Generation generation, ByteView name);
 std::string cp_garbage_key(PartitionId partition, Generation generation, std::uint64_t number);
+// Transactions across partitions (two_phase.h): the open ones, and right after them the last
+// commits. An abort floor is the participant's highest log index whose vote is void.
+std::string cp_txn_key(PartitionId partition, Generation generation, std::uint32_t slot);
+env::Range cp_txn_range(PartitionId partition, Generation generation);
+Result<std::uint32_t> parse_cp_txn_key(ByteView key);
+std::string cp_txn_commit_key(PartitionId partition, Generation generation, std::uint32_t slot);
+env::Range cp_txn_commit_range(PartitionId partition, Generation generation);
+std::string cp_abort_floor_key(PartitionId partition, Generation generation, PartitionId participant);
 
 // Table::state_ap. Data keys are ordered by a hash of the user key.
 std::string ap_data_key(PartitionId partition, Generation generation, ByteView user_key);

@@ -9,7 +9,7 @@
 namespace rift::wire {
 
 constexpr std::uint32_t protocol_oldest = 1;  // every node speaks it
-constexpr std::uint32_t protocol_newest = 8;
+constexpr std::uint32_t protocol_newest = 9;
 
 // The value of a feature is the first version that has it.
 enum class Feature : std::uint8_t {
@@ -24,6 +24,7 @@ enum class Feature : std::uint8_t {
   queued_moves = 6,  // Partition::is_move_queued in the map
   bulk = 7,          // bulk requests, rows, and TTLs above 366 days, also in Raft entries
   regions = 8,       // regions in the map, regional levels, Request::max_staleness
+  two_phase = 9,     // Verb::two_phase and Results::parts, also in Raft entries and snapshots
 };
 
 constexpr std::uint32_t first_protocol_with(Feature feature) { return static_cast<std::uint32_t>(feature); }

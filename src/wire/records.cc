@@ -49,18 +49,6 @@ void fields(auto& io, Is<CpValue> auto& m) {
   io.bytes(8, m.rows);
 }
 
-void fields(auto& io, Is<DedupOutcome> auto& m) {
-  io.required(1, m.sequence);
-  io.enumeration(2, m.code);
-  io.scalar(3, m.revision);
-  io.scalar(4, m.seen_found);
-  io.scalar(5, m.seen_omitted);
-  io.bytes(6, m.seen);
-  io.scalar(7, m.create_revision);
-  io.scalar(8, m.version);
-  io.maybe_message(9, m.results);
-}
-
 void fields(auto& io, Is<DedupRow> auto& m) {
   io.scalar(1, m.floor);
   io.scalar(2, m.last_used);
@@ -78,6 +66,7 @@ void fields(auto& io, Is<AppliedRecord> auto& m) {
   io.scalar(8, m.history_bytes);
   io.scalar(9, m.trees);
   io.scalar(10, m.garbage);
+  io.scalar(11, m.txn_commits);
 }
 
 void fields(auto& io, Is<HintRecord> auto& m) {

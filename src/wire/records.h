@@ -158,6 +158,7 @@ struct AppliedRecord {  // state_cp, tag a: written once a round
   std::uint64_t history_bytes = 0;  // of the records that are kept
   std::uint64_t trees = 0;          // the id of the newest row tree
   std::uint64_t garbage = 0;        // the number of records under cp_garbage_key()
+  std::uint64_t txn_commits = 0;    // transactions across partitions that have written here
   friend bool operator==(const AppliedRecord&, const AppliedRecord&) = default;
 };
 Bytes encode(const AppliedRecord& record);

@@ -27,6 +27,7 @@ std::optional<Feature> feature_in(const wire::NodeMessage& message) {
     if (ack->reached != WallTime() || ack->settled || ack->full) return Feature::ping_times;
   }
   const auto* forward = std::get_if<wire::Forward>(&message);
+  if (forward != nullptr && forward->request.verb == Verb::two_phase) return Feature::two_phase;
   if (forward != nullptr && (is_regional(forward->request.level) || forward->request.max_staleness != Duration()))
     return Feature::regions;
   if (forward != nullptr && needs_bulk_protocol(forward->request)) return Feature::bulk;

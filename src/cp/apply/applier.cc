@@ -2,6 +2,7 @@
 
 #include "cp/apply/replay.h"
 #include "cp/storage/prefetch.h"
+#include "cp/txn/participant.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -64,10 +65,29 @@ Result<Applied> Applier::apply_command(const wire::Command& command, Turn& turn)
     ++malformed_;
     return refused(Code::invalid, Outcome::not_done);
   }
-  return command.op ? apply_once(command, turn) : execute(command, state_, turn);
+  if (command.verb == Verb::two_phase) {
+    const auto record_op = [&](wire::DedupOutcome outcome) {
+      if (command.op) record(*command.op, std::move(outcome));
+    };
+    return Participant(state_, turn, {[&] { return earlier_answer(command, turn); }, record_op}).apply(command);
+  }
+  if (auto earlier = TRY(earlier_answer(command, turn))) return std::move(*earlier);
+  // The dedup window does not keep this refusal, so a retry can succeed.
+  if (txns().has_locks() && txns().blocker(access_of(command.verb, command.key, command.operands)) != nullptr)
+    return refused_for_intent(turn);
+  auto result = execute(command, state_, turn);
+  if (result && command.op) record(*command.op, to_outcome(command.op->sequence, *result));
+  return result;
 }
 
-Result<Applied> Applier::apply_once(const wire::Command& command, Turn& turn) {
+void Applier::record(const OpId& op, wire::DedupOutcome outcome) {
+  outcome.sequence = op.sequence;
+  state_.mix(op.client.low, op.sequence, static_cast<std::uint64_t>(outcome.code));
+  dedup_.record(op.client, std::move(outcome));
+}
+
+Result<std::optional<Applied>> Applier::earlier_answer(const wire::Command& command, Turn& turn) {
+  if (!command.op) return std::nullopt;
   const OpId& op = *command.op;
   const bool resolves = command.verb == Verb::resolve;
   const auto look = TRY(dedup_.look(op, applied().log_time, turn));
@@ -88,16 +108,15 @@ Result<Applied> Applier::apply_once(const wire::Command& command, Turn& turn) {
     case DedupTable::Found::fresh:
       break;
   }
+  if (!resolves) return std::nullopt;
   // A resolve asks for the outcome of an earlier operation. If there is none, it records a refusal.
   // Only that makes "it never happened" true: a copy of the operation that arrives late is refused.
   // If this look has opened the client's row, the outcome is unknown: an earlier row may have
   // expired after the operation was executed.
-  const Applied never =
+  Applied never =
       look.opened ? refused(Code::dedup_expired, Outcome::unknown) : refused(Code::refused, Outcome::not_done);
-  Applied result = resolves ? never : TRY(execute(command, state_, turn));
-  dedup_.record(op.client, to_outcome(op.sequence, result));
-  state_.mix(op.client.low, op.sequence, static_cast<std::uint64_t>(result.code));
-  return result;
+  record(op, to_outcome(op.sequence, never));
+  return never;
 }
 
 void Applier::check_invariants() const {

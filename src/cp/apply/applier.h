@@ -18,6 +18,7 @@ class Applier {
  public:
   Applier(Space space, wire::AppliedRecord applied, DedupTable dedup)
       : state_(space, applied), dedup_(std::move(dedup)) {}
+  Result<void> load_txns(Turn& turn) { return state_.txns().load(turn); }  // before any entry
 
   // Applies the next entry of the log and returns one result per command, or none if the entry
   // holds no readable list of commands. The span is valid until the next call. An error means that
@@ -37,6 +38,7 @@ class Applier {
   const wire::AppliedRecord& applied() const { return state_.applied(); }
   LogIndex index() const { return applied().index; }
   DeletedRanges& deleted_ranges() { return state_.deleted_ranges(); }
+  const TxnTable& txns() const { return state_.txns(); }
   void limit_dedup_memory(std::size_t bytes) { dedup_.limit_memory(bytes); }
   std::size_t dedup_clients() const { return dedup_.clients(); }
   std::uint64_t malformed() const { return malformed_; }
@@ -53,8 +55,9 @@ class Applier {
 
  private:
   Result<Applied> apply_command(const wire::Command& command, Turn& turn);
-  // For a command with an operation id: executes it unless the dedup window knows its outcome.
-  Result<Applied> apply_once(const wire::Command& command, Turn& turn);
+  // The answer of the dedup window. Nothing: the command may run, and then needs record().
+  Result<std::optional<Applied>> earlier_answer(const wire::Command& command, Turn& turn);
+  void record(const OpId& op, wire::DedupOutcome outcome);
 
   State state_;
   DedupTable dedup_;

@@ -15,6 +15,7 @@ constexpr std::size_t dedup_page_bytes_max = 8 * limits::mebi;
 // they must not change.
 constexpr std::size_t expired_per_entry_max = 256;
 constexpr std::size_t item_overhead_bytes = 64;
+constexpr std::size_t part_overhead_bytes = 32;
 // A client's last_used changes at most this often. It decides which rows go, so this must not
 // change either.
 constexpr Duration used_step = std::chrono::seconds(1);
@@ -27,7 +28,7 @@ std::size_t value_bytes(const wire::DedupOutcome& outcome) {
   std::size_t bytes = outcome.seen.size();
   if (!outcome.results) return bytes;
   for (const Item& item : outcome.results->items) bytes += item.key.size() + item.value.size() + item_overhead_bytes;
-  return bytes;
+  return bytes + outcome.results->parts.size() * part_overhead_bytes;
 }
 std::size_t next_key_bytes(const wire::DedupOutcome& outcome) {
   return outcome.results ? outcome.results->next_key.size() : 0;
@@ -39,7 +40,9 @@ std::size_t seen_bytes(const wire::DedupOutcome& outcome) { return value_bytes(o
 void omit_values(wire::DedupOutcome& outcome) {
   outcome.seen = Bytes();
   outcome.seen_omitted = true;
-  if (outcome.results) outcome.results->items.clear();
+  if (!outcome.results) return;
+  outcome.results->items.clear();
+  outcome.results->parts.clear();
 }
 void omit_next_key(wire::DedupOutcome& outcome) {
   outcome.seen_omitted = true;

@@ -35,13 +35,18 @@ std::size_t size_of(const std::vector<Step>& steps) {
   return bytes;
 }
 
-bool is_txn(const Operands& operands) {
-  const std::size_t steps = operands.then_steps.size() + operands.else_steps.size();
-  if (steps == 0 || steps + operands.compares.size() > limits::txn_operations_max) return false;
+// The part of one partition may have no steps.
+bool is_txn_part(const Operands& operands) {
+  if (operands.then_steps.size() > txn_gets_max) return false;
   if (size_of(operands.then_steps) + size_of(operands.else_steps) > limits::value_bytes_max) return false;
   return std::all_of(operands.compares.begin(), operands.compares.end(), is_compare) &&
          std::all_of(operands.then_steps.begin(), operands.then_steps.end(), is_step) &&
          std::all_of(operands.else_steps.begin(), operands.else_steps.end(), is_step);
+}
+
+bool is_txn(const Operands& operands) {
+  const std::size_t steps = operands.then_steps.size() + operands.else_steps.size();
+  return steps > 0 && steps + operands.compares.size() <= limits::txn_operations_max && is_txn_part(operands);
 }
 
 }  // namespace
@@ -50,7 +55,8 @@ bool is_executable(const wire::Command& command) {
   if (command.op && !is_op(*command.op)) return false;
   if (!is_value(command.value) || !is_value(command.condition.value)) return false;
   if (command.operands && !is_ttl(command.operands->ttl)) return false;
-  if (command.operands && !validate_bulk(command.verb, command.value, *command.operands)) return false;
+  const Verb verb = command.verb == Verb::two_phase ? Verb::txn : command.verb;
+  if (command.operands && !validate_bulk(verb, command.value, *command.operands)) return false;
   switch (command.verb) {
     case Verb::put:
     case Verb::del:
@@ -64,6 +70,8 @@ bool is_executable(const wire::Command& command) {
       return is_key(command.key) && command.operands.has_value();
     case Verb::txn:
       return command.operands && (command.operands->is_bulk || is_txn(*command.operands));
+    case Verb::two_phase:
+      return !command.operands || command.operands->is_bulk || is_txn_part(*command.operands);
     case Verb::del_range:
       return command.key.size() <= limits::key_bytes_max &&
              (!command.operands || command.operands->range_end.size() <= limits::key_bytes_max);

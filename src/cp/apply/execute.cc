@@ -68,6 +68,12 @@ Applied refused(Code code, Outcome outcome, std::string_view why) {
   return result;
 }
 
+// Only a new leader proposes such a command: it does not know the prepares in its log yet.
+Applied refused_for_intent(Turn& turn) {
+  MARK(turn.recorder(), "cp.write_meets_intent");
+  return refused(Code::overloaded, Outcome::not_done, "a transaction across partitions has locked the key");
+}
+
 Applied condition_failed(const std::optional<wire::CpValue>& old, std::string_view why) {
   Applied result = refused(Code::condition_failed, Outcome::not_done, why);
   if (!old) return result;
@@ -118,7 +124,8 @@ Result<Applied> execute(const wire::Command& command, State& state, Turn& turn) 
     case Verb::scan:
     case Verb::watch:
     case Verb::verify:
-      break;  // Applier itself executes resolve and verify; the others are never proposed
+    case Verb::two_phase:
+      break;  // Applier itself executes resolve, verify and two_phase; the rest is never proposed
   }
   return refused(Code::invalid, Outcome::not_done);
 }

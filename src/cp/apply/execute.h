@@ -25,6 +25,7 @@ struct Applied {
 };
 
 Applied refused(Code code, Outcome outcome, std::string_view why = {});
+Applied refused_for_intent(Turn& turn);  // a transaction has locked one of the keys
 // Nothing has changed; the answer carries the value that the condition met.
 Applied condition_failed(const std::optional<wire::CpValue>& old, std::string_view why = {});
 
@@ -48,6 +49,10 @@ std::string_view why_not_incremented(const std::optional<wire::CpValue>& old);
 Result<Applied> execute(const wire::Command& command, State& state, Turn& turn);
 Result<Applied> execute_txn(const Operands& operands, State& state, Turn& turn);
 Result<Applied> execute_bulk(const Operands& operands, State& state, Turn& turn);
+// These two write nothing. The items of try_steps() have wire::pending_revision where they were
+// written. After a failure, they end before the step that has failed.
+Result<Applied> try_steps(const std::vector<Step>& steps, State& state, Turn& turn);
+Result<Applied> try_bulk(const Operands& operands, State& state, Turn& turn);
 Result<Applied> execute_put_rows(const wire::Command& command, State& state, Turn& turn);
 Result<Applied> execute_del_range(const wire::Command& command, State& state, Turn& turn);
 Result<Applied> execute_lock(const wire::Command& command, State& state, Turn& turn);

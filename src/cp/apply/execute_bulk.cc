@@ -63,9 +63,7 @@ void store_changes(std::vector<BulkChange>& changes, State& state, Turn& turn) {
   }
 }
 
-}  // namespace
-
-Result<Applied> execute_bulk(const Operands& operands, State& state, Turn& turn) {
+Result<Applied> run_bulk(const Operands& operands, bool is_trial, State& state, Turn& turn) {
   Applied result;
   result.results.emplace();
   std::vector<BulkChange> changes;
@@ -92,10 +90,20 @@ Result<Applied> execute_bulk(const Operands& operands, State& state, Turn& turn)
                    code == Code::invalid ? "the rows are malformed, or do not continue those of the key"
                                          : "the write changes too many places of large collections; split it");
   }
-  store_changes(changes, state, turn);
+  if (!is_trial) store_changes(changes, state, turn);
   result.results->succeeded = true;
   result.results->revision = result.version.modify_revision = state.applied().revision;
   return result;
+}
+
+}  // namespace
+
+Result<Applied> execute_bulk(const Operands& operands, State& state, Turn& turn) {
+  return run_bulk(operands, false, state, turn);
+}
+
+Result<Applied> try_bulk(const Operands& operands, State& state, Turn& turn) {
+  return run_bulk(operands, true, state, turn);
 }
 
 Result<Applied> execute_put_rows(const wire::Command& command, State& state, Turn& turn) {

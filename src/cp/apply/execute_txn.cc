@@ -8,9 +8,6 @@
 namespace rift::cp {
 namespace {
 
-// A Txn must not read more than fits into one request.
-constexpr std::size_t answer_bytes_max = limits::value_bytes_max + limits::key_bytes_max;
-
 // The keys of one Txn as its steps leave them. Nothing is written before the last step has
 // succeeded.
 class Draft {
@@ -112,13 +109,39 @@ Result<std::optional<Applied>> run(const Step& step, Draft& draft, Item& item) {
     case Verb::remove:
     case Verb::expire:
     case Verb::verify:
+    case Verb::two_phase:
       return std::optional(refused(Code::invalid, Outcome::not_done));
   }
   if (entry.now) item.version = version_of(*entry.now);
   return std::optional<Applied>();
 }
 
+Result<std::optional<Applied>> run_all(const std::vector<Step>& steps, Draft& draft, std::vector<Item>& items) {
+  std::size_t bytes = 0;
+  for (const Step& step : steps) {
+    Item item;
+    if (auto instead = TRY(run(step, draft, item))) return instead;
+    bytes += item.key.size() + item.value.size();
+    if (bytes > txn_answer_bytes_max) return refused(Code::too_large, Outcome::not_done, why_txn_reads_too_much);
+    items.push_back(std::move(item));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
+
+Result<Applied> try_steps(const std::vector<Step>& steps, State& state, Turn& turn) {
+  Draft draft(steps.size(), state, turn);
+  std::vector<Item> items;
+  Applied result = TRY(run_all(steps, draft, items)).value_or(Applied());
+  for (Item& item : items) {
+    for (Revision* revision : {&item.version.create_revision, &item.version.modify_revision}) {
+      if (*revision > state.applied().revision) *revision = wire::pending_revision;
+    }
+  }
+  result.results.emplace().items = std::move(items);
+  return result;
+}
 
 Result<Applied> execute_txn(const Operands& operands, State& state, Turn& turn) {
   Draft draft(operands.compares.size() + operands.then_steps.size() + operands.else_steps.size(), state, turn);
@@ -128,15 +151,8 @@ Result<Applied> execute_txn(const Operands& operands, State& state, Turn& turn) 
     const Draft::Entry& entry = *TRY(draft.at(compare.key));
     if (!holds(compare.condition, entry.now)) results.succeeded = false;
   }
-  std::size_t bytes = 0;
-  for (const Step& step : results.succeeded ? operands.then_steps : operands.else_steps) {
-    Item item;
-    if (auto instead = TRY(run(step, draft, item))) return std::move(*instead);
-    bytes += item.key.size() + item.value.size();
-    if (bytes > answer_bytes_max)
-      return refused(Code::too_large, Outcome::not_done, "the transaction reads more data than fits in one response");
-    results.items.push_back(std::move(item));
-  }
+  if (auto instead = TRY(run_all(results.succeeded ? operands.then_steps : operands.else_steps, draft, results.items)))
+    return std::move(*instead);
   results.revision = draft.write();
   Applied result;
   result.version.modify_revision = results.revision;

@@ -13,6 +13,7 @@
 #include "base/limits.h"
 #include "cp/apply/deleted_ranges.h"
 #include "cp/storage/space.h"
+#include "cp/txn/txn_table.h"
 #include "raft/types.h"
 #include "rows/tree.h"
 
@@ -40,6 +41,9 @@ class State {
   Space space() const { return space_; }
   Result<std::optional<wire::CpValue>> read(ByteView key, Turn& turn) const { return read_value(space_, key, turn); }
   DeletedRanges& deleted_ranges() { return deleted_ranges_; }
+  TxnTable& txns() { return txns_; }
+  const TxnTable& txns() const { return txns_; }
+  std::uint64_t count_txn_commit() { return applied_.txn_commits++; }
 
   void begin_entry(const raft::Entry& entry);
   // Writes the history of the entry's changes.
@@ -100,6 +104,7 @@ class State {
   wire::AppliedRecord applied_;
   std::vector<wire::HistoryEvent> events_;  // of the current entry
   DeletedRanges deleted_ranges_;
+  TxnTable txns_{space_};
   Duration earliest_expiry_{};
   std::string first_expiry_;  // no row of the expiry index is before it; empty: unknown
   std::string cleared_;       // up to here the expiry index was erased as a range

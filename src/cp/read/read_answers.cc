@@ -58,8 +58,9 @@ Result<void> Reads::answer(const PendingRead& read, ReadPath path, Turn& turn) {
   response.receipt.reached = local ? Level::one : read.level == Level::all ? Level::all : Level::majority;
   if (local) {
     response.receipt.acknowledged_by = {core_.options.self};
-    response.receipt.staleness_bound =
-        read.staleness_bound ? read.staleness_bound : freshness_.bound(core_.applier.index(), turn.now().steady);
+    response.receipt.staleness_bound = read.staleness_bound || read.passes_intent
+                                           ? read.staleness_bound
+                                           : freshness_.bound(core_.applier.index(), turn.now().steady);
   }
   if (read.level == Level::all && !local) response.receipt.acknowledged_by = core_.raft.config()->all_voters();
   if (read.verb == Verb::get) {
@@ -117,6 +118,10 @@ Result<void> Reads::answer_multi_get(const Operands& operands, Response& respons
 
 void Reads::refuse_expired(Turn& turn) {
   for (const ReadBatch& batch : queue_.take_expired(turn.now().steady)) {
+    if (!batch.reads.empty() && batch.reads.front().blocker) {  // then all of the batch have one
+      for (const PendingRead& read : batch.reads) refuse_for_lock(read, turn);
+      continue;
+    }
     const bool lacks_leader = !batch.index && core_.raft.leader() == NodeId(0);
     refuse(batch.reads, lacks_leader ? Code::no_leader : Code::timeout, why_expired(batch), turn);
   }

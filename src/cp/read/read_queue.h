@@ -22,6 +22,11 @@ struct PendingRead {
   Level level = Level::unspecified;
   Time deadline{};
   std::optional<Duration> staleness_bound{};  // with max_staleness: as proved when it arrived
+  // These concern the write intents on its keys (read_intents.cc).
+  LogIndex awaits_up_to{};
+  std::optional<Uuid> blocker{};  // the last one that it has waited for
+  bool is_overtaken = false;      // another one came while it waited
+  bool passes_intent = false;     // so the staleness of its answer is unknown
 };
 
 // A query without an answer is repeated after the minimum, then each time after twice as long, up

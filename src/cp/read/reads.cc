@@ -22,7 +22,8 @@ PendingRead pending(Request& request, Time now) {
           .key = std::move(request.key),
           .operands = std::move(request.operands),
           .level = request.level,
-          .deadline = deadline_of(request, now)};
+          .deadline = deadline_of(request, now),
+          .awaits_up_to = LogIndex(request.token)};
 }
 
 }  // namespace
@@ -255,22 +256,24 @@ Result<void> Reads::serve(Turn& turn) {
   has_more_ = false;
   if (turn.now().steady != served_at_) served_bytes_ = 0;
   served_at_ = turn.now().steady;
-  if (queue_.waiting() == 0) return {};
+  if (queue_.waiting() == 0 && !has_overtaken_) return {};
   const auto echoed = queue_.waits_for_all() ? echoed_by_all() : raft::ReadRound{};
   auto batches = queue_.take_servable(core_.applier.index(), echoed);
   Result<void> done;
   for (ReadBatch& batch : batches) {
-    const ReadPath path = batch.is_local ? ReadPath::local : ReadPath::read_index;
+    ReadBatch held{.is_local = batch.is_local, .index = next(core_.applier.index())};
     if (served_bytes_ < read_bytes_per_round_max) prefetch_values(core_.space, batch.reads, turn);
     auto read = batch.reads.begin();
     while (done && read != batch.reads.end() && served_bytes_ < read_bytes_per_round_max) {
-      done = answer(*read, path, turn);
+      done = answer_or_hold(*read, batch, held, turn);
       if (done) ++read;
     }
     has_more_ = has_more_ || read != batch.reads.end();
     batch.reads.erase(batch.reads.begin(), read);
+    queue_.add(std::move(held));
   }
   if (has_more_) queue_.put_back(std::move(batches));
+  claim_keys();
   return done;
 }
 

@@ -66,6 +66,13 @@ class Reads {
   void ask_leader(std::uint64_t call_id, Turn& turn);
   raft::ReadRound echoed_by_all() const;
 
+  // read_intents.cc
+  // Moves the read to `held` if it has to wait for a transaction.
+  Result<void> answer_or_hold(PendingRead& read, const ReadBatch& batch, ReadBatch& held, Turn& turn);
+  Result<const OpenTxn*> oldest_writer(const PendingRead& read, Turn& turn);
+  void refuse_for_lock(const PendingRead& read, Turn& turn);
+  void claim_keys();  // brings Core::read_claims up to date
+
   // read_answers.cc
   void refuse(const std::vector<PendingRead>& reads, Code code, const std::string& why, Turn& turn);
   std::string why_expired(const ReadBatch& batch) const;
@@ -80,6 +87,7 @@ class Reads {
   bool must_restart_ = false;  // restart_queries() has to ask a new leader
   LogIndex hurried_for_;       // the last token for which the leader was queried
   bool has_more_ = false;
+  bool has_overtaken_ = false;    // some waiting read may be PendingRead::is_overtaken
   std::size_t served_bytes_ = 0;  // in the round of served_at_, or since begin_tick()
   Time served_at_{};
 };

@@ -9,6 +9,7 @@
 #include "replica/decode_record.h"
 #include "rows/page.h"
 #include "wire/keys.h"
+#include "wire/two_phase.h"
 
 namespace rift::cp {
 namespace {
@@ -99,6 +100,11 @@ Result<void> check_record(Space space, const std::string& key, const Bytes& valu
     TRY(rows::decode_page(value));
   } else if (is_tree_key(space, key)) {
     TRY(rows::decode_garbage(value));
+  } else if (is_kind_of(key, wire::cp_txn_key(space.partition, space.generation, 0)) ||
+             is_kind_of(key, wire::cp_txn_commit_key(space.partition, space.generation, 0))) {
+    TRY(wire::decode_txn_record(value));
+  } else if (is_kind_of(key, wire::cp_abort_floor_key(space.partition, space.generation, {}))) {
+    TRY(wire::decode_u64(value));
   }
   return {};
 }

@@ -126,7 +126,9 @@ void remove_replica(PartitionId partition, Turn& turn) {
 Result<Applier> load_applier(Space space, const DedupTable::Limits& limits, Turn& turn) {
   const auto applied = TRY(read_applied(space, turn)).value_or(wire::AppliedRecord());
   auto dedup = TRY(DedupTable::load(space, limits, turn));
-  return Applier(space, applied, std::move(dedup));
+  Applier applier(space, applied, std::move(dedup));
+  TRY(applier.load_txns(turn));
+  return applier;
 }
 
 Result<Recovered> recover(Space space, Turn& turn) {

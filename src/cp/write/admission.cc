@@ -29,7 +29,9 @@ bool only_shrinks(const Step& step, Space space, Turn& turn) {
 
 // True for writes that free space or clear up an earlier outcome.
 bool is_admitted_under_pressure(const Request& request, Space space, Turn& turn) {
-  if (request.verb != Verb::txn) {
+  // Only a prepare has operands. What follows it must not be refused, or keys would stay locked.
+  if (request.verb == Verb::two_phase && !request.operands) return true;
+  if (request.verb != Verb::txn && request.verb != Verb::two_phase) {
     return request.verb == Verb::del || request.verb == Verb::del_range || request.verb == Verb::unlock ||
            request.verb == Verb::compact || request.verb == Verb::resolve;
   }

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "cp/apply/write_size.h"
-#include "wire/records.h"
+#include "wire/two_phase.h"
 
 namespace rift::cp {
 namespace {
@@ -30,6 +30,10 @@ wire::Command to_command(Request& request) {
 // entry must fit the disk together.
 std::size_t weight(const wire::Command& command) {
   const std::size_t size = wire::encoded_size(command);
+  if (command.verb == Verb::two_phase) {
+    const std::uint64_t written = wire::decode_txn_message(command.value).value_or(wire::TxnMessage()).write_bytes;
+    return size + static_cast<std::size_t>(std::min<std::uint64_t>(written, limits::entry_bytes_soft));
+  }
   const bool may_be_wide =
       command.verb == Verb::del_range || (command.operands && changes_stored_rows(*command.operands));
   return may_be_wide ? std::max(size, limits::entry_bytes_soft) : size;

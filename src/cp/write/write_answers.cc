@@ -139,6 +139,7 @@ void Writes::end_ack_waits(Turn& turn) {
 }
 
 void Writes::expire_queued(Turn& turn) {
+  locks_.refuse_expired(turn);
   for (const RequestId id : queue_.take_expired(turn.now().steady)) {
     Response response =
         core_.refusal(id, Code::timeout,
@@ -149,13 +150,14 @@ void Writes::expire_queued(Turn& turn) {
 }
 
 Time Writes::next_deadline() const {
-  return std::min(
-      {proposals_.next_deadline(), queue_.next_deadline(), ack_waits_.empty() ? Time::max() : next_ack_deadline_});
+  return std::min({proposals_.next_deadline(), queue_.next_deadline(), locks_.next_deadline(),
+                   ack_waits_.empty() ? Time::max() : next_ack_deadline_});
 }
 
 void Writes::check_invariants() const {
   ASSERT(core_.raft.is_leader() || ack_waits_.empty());
   ASSERT(core_.raft.is_leader() || queue_.size() == 0);
+  ASSERT(core_.raft.is_leader() || locks_.size() == 0);
   for (const AckWait& wait : ack_waits_) {
     ASSERT(wait.index <= core_.applier.index());
     ASSERT(wait.deadline >= next_ack_deadline_);

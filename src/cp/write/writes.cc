@@ -38,7 +38,7 @@ Result<void> Writes::submit(std::vector<Request> writes, Round& round) {
   if (!writes.empty() && must_wait) {
     hold_or_refuse(std::move(writes), round);
   } else if (!writes.empty()) {
-    TRY(propose(std::move(writes), round));
+    TRY(propose_unlocked(std::move(writes), round));
   }
   return {};
 }
@@ -76,12 +76,13 @@ void Writes::hold_or_refuse(std::vector<Request> writes, Round& round) {
 
 Result<bool> Writes::release_queued(Round& round) {
   follow_commits(round.turn);
-  if (queue_.size() == 0 || !core_.raft.is_leader() || core_.raft.is_transferring()) return false;
-  if (must_gather(queue_.bytes(), round.turn)) return false;
+  if (!core_.raft.is_leader() || core_.raft.is_transferring()) return false;
+  const bool is_due = locks_.is_due() || (queue_.size() > 0 && !must_gather(queue_.bytes(), round.turn));
+  if (!is_due) return false;
   // Check again: voters and disks may have failed while they were queued.
   auto writes = admit(queue_.take(round.context.now), round.turn);
-  if (writes.empty()) return false;
-  TRY(propose(std::move(writes), round));
+  if (writes.empty() && !locks_.is_due()) return false;
+  TRY(propose_unlocked(std::move(writes), round));
   return true;
 }
 
@@ -90,6 +91,15 @@ void Writes::lose_leadership(Turn& turn) {
   const bool other_leads = core_.raft.leader() != NodeId(0) && !core_.raft.is_leader();
   refuse_queued(other_leads ? Code::not_leader : Code::no_leader,
                 other_leads ? core_.why_not_leader() : core_.why_no_leader(turn.now().steady), turn);
+}
+
+Result<void> Writes::propose_unlocked(std::vector<Request> writes, Round& round) {
+  const bool wakes = locks_.is_due();
+  writes = locks_.pass(std::move(writes), round.turn);
+  if (wakes) writes = admit(std::move(writes), round.turn);
+  auto proposed = writes.empty() ? Result<void>() : propose(std::move(writes), round);
+  locks_.note_proposed();
+  return proposed;
 }
 
 Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
@@ -135,6 +145,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
 
 void Writes::refuse_queued(Code code, const std::string& why, Turn& turn) {
   refuse_all(queue_.take_all(), code, why, "", turn);
+  refuse_all(locks_.take_all(), code, why, "", turn);
 }
 
 void Writes::refuse_all(const std::vector<RequestId>& ids, Code code, const std::string& why, const std::string& hint,

@@ -1,12 +1,13 @@
 // Writes: admits, proposes and answers the writes of one cp replica. An admitted write may wait in
-// the WriteQueue, then among the Proposals, and with level ALL until every voter has it. It gets
-// exactly one answer: when its entry is applied, when another entry takes its place, or when time
-// runs out. CpReplica owns it, on the shard's thread.
+// the WriteQueue, in the LockQueue, among the Proposals, and with level ALL until every voter has
+// it. It gets exactly one answer: when its entry is applied, when another entry takes its place, or
+// when time runs out. CpReplica owns it, on the shard's thread.
 #pragma once
 
 #include <deque>
 
 #include "cp/core.h"
+#include "cp/txn/lock_queue.h"
 #include "cp/write/proposals.h"
 #include "cp/write/write_queue.h"
 
@@ -37,7 +38,8 @@ class Writes {
   void note_stored(NodeId node, Term term, LogIndex match, Turn& turn) const;
 
   std::size_t proposed() const { return proposals_.waiting(); }
-  std::size_t waiting() const { return proposals_.waiting() + ack_waits_.size() + queue_.size(); }
+  std::size_t waiting() const { return proposals_.waiting() + ack_waits_.size() + queue_.size() + locks_.size(); }
+  std::size_t waiting_for_locks() const { return locks_.size(); }
   Time next_deadline() const;
   void check_invariants() const;
 
@@ -59,6 +61,7 @@ class Writes {
   bool must_gather(std::size_t bytes, Turn& turn) const;
   void follow_commits(Turn& turn);
   void hold_or_refuse(std::vector<Request> writes, Round& round);
+  Result<void> propose_unlocked(std::vector<Request> writes, Round& round);
   Result<void> propose(std::vector<Request> writes, Round& round);
   void refuse_all(const std::vector<RequestId>& ids, Code code, const std::string& why, const std::string& hint,
                   Turn& turn);
@@ -70,6 +73,7 @@ class Writes {
   Core& core_;
   Proposals proposals_;
   WriteQueue queue_;
+  LockQueue locks_{core_};
   // For each uncommitted proposal: its last entry, and when it was made.
   std::deque<std::pair<LogIndex, Time>> uncommitted_;
   bool is_slow_ = false;  // commits take too long for the node's commit gate

@@ -76,12 +76,13 @@ void Node::publish_view() {
 // A member that has not connected may be older too, unless the map is one that it would refuse.
 void Node::report_map() {
   if (!map_.catalog()) return;
-  if (peers_.notice_bulk(*map_.catalog())) {
+  if (peers_.raise_demand(*map_.catalog())) {
     peers_.set_identity(identity_, starts_, map_.catalog()->epoch);
-    loop_.run(
-        [](Turn& turn) { turn.put(env::Table::meta, wire::node_meta_key(Peers::bulk_name), wire::encode_u64(1)); });
+    loop_.run([this](Turn& turn) {
+      turn.put(env::Table::meta, wire::node_meta_key(Peers::demand_name), wire::encode_u64(peers_.demanded()));
+    });
   }
-  if (peers_.demands(wire::Feature::bulk)) router_.allow_bulk();
+  router_.set_demanded(peers_.demanded());
   if (!env_.on_map) return;
   std::vector<NodeId> older = peers_.lacking(wire::Feature::redis, *map_.catalog());
   if (!peers_.demands(wire::Feature::bulk) && !topology::names_merges_or_moves(*map_.catalog())) {

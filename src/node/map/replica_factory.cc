@@ -402,6 +402,16 @@ std::vector<NodeId> departed(Mode mode, const Replica& replica, Time now) {
   return static_cast<const cp::CpReplica&>(replica).departed(now);
 }
 
+std::vector<const wire::TxnRecord*> overdue_transactions(const Replica& replica, Time now) {
+  const auto& cp = static_cast<const cp::CpReplica&>(replica);
+  std::vector<const wire::TxnRecord*> overdue;
+  if (cp.txns().open().empty() || !cp.standing().leads) return overdue;
+  for (const auto& [id, txn] : cp.txns().open()) {
+    if (now >= txn.overdue_at()) overdue.push_back(&txn.record);
+  }
+  return overdue;
+}
+
 // Only ap partitions have next owners. The replica may not have seen the newest map yet.
 std::optional<topology::Arrival> arrival(const topology::Partition& partition, const Replica& replica) {
   if (partition.next_owners.empty()) return std::nullopt;

@@ -20,6 +20,7 @@
 #include "replica/replica.h"
 #include "topology/moves.h"
 #include "topology/view.h"
+#include "wire/two_phase.h"
 
 namespace rift::node {
 
@@ -127,6 +128,8 @@ void mark_recovering(PartitionId partition, Turn& turn);
 bool was_removed(Mode mode, const Replica& replica);
 // cp leader: the evicted nodes that the committed configuration no longer names.
 std::vector<NodeId> departed(Mode mode, const Replica& replica, Time now);
+// cp leader: the intents and decisions that have been open for too long. Valid until its next Turn.
+std::vector<const wire::TxnRecord*> overdue_transactions(const Replica& replica, Time now);
 // ap: the move that this node is to end, because all next owners have the data.
 std::optional<topology::Arrival> arrival(const topology::Partition& partition, const Replica& replica);
 // cp leader: starts a leadership transfer to `to`. Errors: not_leader, invalid (not a voter),

@@ -176,6 +176,7 @@ void Node::ping() {
   remove_released_replicas();
   clear_finished_evictions();
   finish_moves();
+  if (!stopping_) transactions_.tick();
   pull_map();
   loop_.schedule_round();
   loop_.call_at(liveness_.next_ping(), [this] { ping(); });

@@ -32,8 +32,10 @@ std::string Peers::start_name(NodeId peer, const DiskId& disk) {
 }
 
 Result<void> Peers::load(env::Reader& reader) {
-  if (TRY(reader.get(env::Table::meta, wire::node_meta_key(bulk_name))))
-    demanded_ = first_protocol_with(wire::Feature::bulk);
+  if (const auto stored = TRY(reader.get(env::Table::meta, wire::node_meta_key(demand_name)))) {
+    demanded_ = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
+        wire::decode_u64(*stored).value_or(0), first_protocol_with(wire::Feature::bulk), wire::protocol_newest));
+  }
   const std::string first = wire::node_meta_key("peer_start/");
   const std::size_t prefix = wire::node_meta_key("").size();
   std::string last = first;
@@ -97,7 +99,7 @@ bool Peers::bind(env::ConnectionId connection, env::Lane lane, const wire::Hello
                               .lane = lane,
                               .protocol = std::min(hello.protocol_max, options_.protocol)};
   protocols_[hello.node] = connections_[connection].protocol;
-  is_bulk_demanded_ = is_bulk_demanded_ || has_feature(hello.protocol_min, wire::Feature::bulk);
+  demanded_by_peers_ = std::max(demanded_by_peers_, hello.protocol_min);
   if (lane == env::Lane::control) reconnects_.connected(hello.node, start, env_.clock.now().steady);
   return replaces;
 }
@@ -130,12 +132,14 @@ std::set<NodeId> Peers::having(wire::Feature feature) const {
   return nodes;
 }
 
-bool Peers::notice_bulk(const topology::Catalog& catalog) {
-  constexpr auto bulk = wire::Feature::bulk;
-  if (demands(bulk) || !lacking(bulk, catalog).empty()) return false;
-  if (!is_bulk_demanded_ && !unheard(catalog).empty()) return false;
-  demanded_ = first_protocol_with(bulk);
-  return true;
+bool Peers::raise_demand(const topology::Catalog& catalog) {
+  for (const auto feature : {wire::Feature::two_phase, wire::Feature::bulk}) {
+    if (demands(feature) || !has_feature(options_.protocol, feature) || !lacking(feature, catalog).empty()) continue;
+    if (!has_feature(demanded_by_peers_, feature) && !unheard(catalog).empty()) continue;
+    demanded_ = first_protocol_with(feature);
+    return true;
+  }
+  return false;
 }
 
 std::vector<NodeId> Peers::lacking(wire::Feature feature, const topology::Catalog& catalog) const {

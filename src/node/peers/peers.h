@@ -61,12 +61,13 @@ class Peers {
   std::vector<NodeId> lacking(wire::Feature feature, const topology::Catalog& catalog) const;
   std::set<NodeId> having(wire::Feature feature) const;  // the peers that have announced it
   // True if this node's Hello demands the feature, so that earlier releases refuse it. That begins
-  // for good once every member has announced Feature::bulk: the log may then hold entries that they
+  // for good once every member has announced a feature that enters the Raft log, whose entries they
   // would skip. Other nodes learn of the upgrade from the demand, without hearing every member.
   bool demands(wire::Feature feature) const { return has_feature(demanded_, feature); }
-  // Returns true once, when that demand begins. The caller must store `bulk_name` then.
-  bool notice_bulk(const topology::Catalog& catalog);
-  static constexpr std::string_view bulk_name = "bulk";
+  std::uint32_t demanded() const { return demanded_; }
+  // Returns true when the demand rises. The caller must store demanded() under `demand_name` then.
+  bool raise_demand(const topology::Catalog& catalog);
+  static constexpr std::string_view demand_name = "bulk";  // earlier releases stored 1 for it
   // The other members that have not connected since this node's start.
   std::vector<NodeId> unheard(const topology::Catalog& catalog) const;
   // The peer at the other end, if `catalog` names it with the disk that it has shown. If a later
@@ -91,7 +92,7 @@ class Peers {
   const Options& options_;
   NodeIdentity identity_;
   std::uint32_t demanded_ = wire::protocol_oldest;
-  bool is_bulk_demanded_ = false;  // by a peer
+  std::uint32_t demanded_by_peers_ = wire::protocol_oldest;
   struct Bound {
     NodeId peer;
     DiskId disk;

@@ -15,7 +15,8 @@ namespace {
 bool names_partition(const Request& request) {
   const Verb verb = request.verb;
   if (verb == Verb::resolve) return request.partition != PartitionId() || request.key.empty();
-  return verb == Verb::scan || verb == Verb::watch || verb == Verb::del_range || verb == Verb::compact;
+  return verb == Verb::scan || verb == Verb::watch || verb == Verb::del_range || verb == Verb::compact ||
+         verb == Verb::two_phase;
 }
 
 Result<const topology::Partition*> named_partition(const topology::Keyspace& keyspace, PartitionId wanted) {
@@ -36,16 +37,11 @@ Result<const topology::Partition*> named_partition(const topology::Keyspace& key
                   keyspace.partitions.front().id.value(), keyspace.partitions.back().id.value()));
 }
 
-// One group decides all steps of an operation, so their keys must fall into one partition.
+// FanOut has split a multi-get, unless it names its partition.
 Result<void> check_one_partition(const topology::Keyspace& keyspace, const topology::Partition& partition,
                                  const Operands& operands) {
-  const auto elsewhere = [&](const Bytes& key) { return topology::place(keyspace, key).id != partition.id; };
-  const auto step_elsewhere = [&](const Step& step) { return elsewhere(step.key); };
-  const bool apart = std::any_of(operands.compares.begin(), operands.compares.end(),
-                                 [&](const Compare& compare) { return elsewhere(compare.key); }) ||
-                     std::any_of(operands.then_steps.begin(), operands.then_steps.end(), step_elsewhere) ||
-                     std::any_of(operands.else_steps.begin(), operands.else_steps.end(), step_elsewhere);
-  if (!apart) return {};
+  const auto is_here = [&](const Step& step) { return topology::place(keyspace, step.key).id == partition.id; };
+  if (std::ranges::all_of(operands.then_steps, is_here)) return {};
   return fail(Code::invalid,
               "the keys belong to different partitions; put the same hash tag, such as {tag}, in each key");
 }
@@ -112,7 +108,7 @@ Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspa
     return fail(Code::unsupported, fmt::format("Redis collections need a cp keyspace, but '{}' is ap", keyspace.name));
   if (names_partition(request)) return named_partition(keyspace, request.partition);
   const topology::Partition& partition = topology::place(keyspace, request.key);
-  if (request.operands) TRY(check_one_partition(keyspace, partition, *request.operands));
+  if (request.verb == Verb::multi_get) TRY(check_one_partition(keyspace, partition, *request.operands));
   return &partition;
 }
 

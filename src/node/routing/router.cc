@@ -8,7 +8,9 @@
 #include "kv/map_age.h"
 #include "kv/request_id.h"
 #include "node/routing/placement.h"
+#include "node/txn/split_txn.h"
 #include "topology/regions.h"
+#include "wire/protocol.h"
 
 namespace rift::node {
 namespace {
@@ -32,6 +34,15 @@ Response refuse_for_restore(const Request& request, const topology::Keyspace& ke
                   keyspace.name + " accepts no more data from a backup, because its restore has already ended");
   return refuse(request.id, Code::not_ready, keyspace.name + " is being restored from a backup",
                 "wait for `rift backup restore`; if that was interrupted, run it again");
+}
+
+// The state machine checks the content of a message of two-phase commit.
+Result<void> validate_from(const Origin& origin, const Request& request) {
+  if (request.verb != Verb::two_phase || std::holds_alternative<FromSink>(origin)) return validate(request);
+  const wire::Command command{request.verb,      request.key, request.value,
+                              request.condition, request.op,  request.operands};
+  if (wire::encoded_size(command) < limits::entry_bytes_max && request.budget == budget_of(request)) return {};
+  return fail(Code::invalid, "the message of a transaction is malformed");
 }
 
 }  // namespace
@@ -81,7 +92,8 @@ void Router::answer(SinkId id, Response response) {
 }
 
 Result<const topology::Keyspace*> Router::find_keyspace(const Request& request) const {
-  if (is_stopping_) return fail(Code::not_ready, "this node is stopping");
+  const bool ends_own_txn = request.verb == Verb::two_phase && !request.forwarded;
+  if (is_stopping_ && !ends_own_txn) return fail(Code::not_ready, "this node is stopping");
   if (!has_started_) return fail(Code::not_ready, "this node is starting");
   if (!map_.catalog()) return fail(Code::not_ready, std::string(not_founded));
   const topology::Keyspace* keyspace = map_.catalog()->find(request.keyspace);
@@ -125,7 +137,7 @@ bool Router::may_be_old(const Request& request) const {
 }
 
 void Router::route(Origin origin, Request request) {
-  if (const auto valid = validate(request); !valid) {
+  if (const auto valid = validate_from(origin, request); !valid) {
     requests_.answer(origin, refuse(request.id, valid.error().code, valid.error().detail));
     return;
   }
@@ -142,7 +154,8 @@ void Router::route(Origin origin, Request request) {
   const topology::Keyspace& keyspace = **found;
   if (request.restores != keyspace.is_restoring && std::holds_alternative<FromSink>(origin))
     return requests_.answer(origin, refuse_for_restore(request, keyspace));
-  if (!has_bulk_ && !request.forwarded && needs_bulk_protocol(request))
+  if (!has_feature(demanded_, wire::Feature::bulk) && !request.forwarded && request.verb != Verb::two_phase &&
+      needs_bulk_protocol(request))
     return requests_.answer(origin,
                             refuse(request.id, Code::not_ready,
                                    "large collections and TTLs above 366 days need the current release on all nodes",
@@ -179,6 +192,7 @@ void Router::route(Origin origin, Request request) {
   if (keyspace.mode == Mode::ap && keyspace.merge != topology::Merge::counter && request.op &&
       is_of_request_id(*request.op))
     return requests_.answer(origin, refuse_request_id(request.id, keyspace.name));
+  if (needs_two_phases(request, keyspace)) return coordinate(std::move(origin), std::move(request), keyspace);
   // A forwarded watch is answered when something has happened, or with its next progress report.
   if (request.verb == Verb::watch) request.budget = std::max(request.budget, limits::request_budget_default);
   // A fallback replica serves only if no owner can be reached, which forward() finds out.
@@ -215,6 +229,16 @@ void Router::serve(Origin origin, Request request, const topology::Keyspace& key
                   fmt::format("too many queued requests on this node ({})", limits::shard_inbox_requests_max),
                   "slow down, or spread the load over more nodes"));
   }
+}
+
+void Router::coordinate(Origin origin, Request request, const topology::Keyspace& keyspace) {
+  if (!has_feature(demanded_, wire::Feature::two_phase)) {
+    return requests_.answer(origin, refuse(request.id, Code::not_ready,
+                                           "transactions across partitions need the current release on all nodes",
+                                           "upgrade and start every node"));
+  }
+  open_request(std::move(origin), request, keyspace, false);
+  coordinate_(std::move(request), keyspace);
 }
 
 void Router::on_reply(Response response, bool last) {

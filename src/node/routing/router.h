@@ -23,7 +23,10 @@ class Router {
   // Requests are refused before start() and after stop().
   void start() { has_started_ = true; }
   void stop() { is_stopping_ = true; }
-  void allow_bulk() { has_bulk_ = true; }  // see Peers::demands()
+  void set_demanded(std::uint32_t protocol) { demanded_ = protocol; }  // see Peers::demands()
+  // It takes each opened txn that needs two phases, and must answer it through on_reply().
+  using Coordinate = std::function<void(Request, const topology::Keyspace&)>;
+  void set_coordinator(Coordinate coordinate) { coordinate_ = std::move(coordinate); }
   void set_regional_peers(std::set<NodeId> peers) { regional_peers_ = std::move(peers); }
   // Call it several times a second. A long time without a call means that the process has stood
   // still, and that the requests which it reads next may be just as old.
@@ -79,6 +82,7 @@ class Router {
   bool may_be_old(const Request& request) const;
   // Hands the request to the replica on this node.
   void serve(Origin origin, Request request, const topology::Keyspace& keyspace);
+  void coordinate(Origin origin, Request request, const topology::Keyspace& keyspace);
 
   // forwarding.cc
   void forward(Origin origin, Request request, const topology::Keyspace& keyspace,
@@ -102,7 +106,8 @@ class Router {
   ShardLoop& loop_;
   const MapFollower& map_;
   std::set<NodeId> regional_peers_;  // those with wire::Feature::regions
-  bool has_bulk_ = false;
+  std::uint32_t demanded_ = 0;
+  Coordinate coordinate_;
   bool has_started_ = false;
   bool is_stopping_ = false;
   Requests requests_;

@@ -106,6 +106,7 @@ class ApplyBench {
     TurnOutput output;
     Turn turn = make_turn(output);
     applier_.emplace(space_, applied, MUST(DedupTable::load(space_, limits_, turn)));
+    MUST(applier_->load_txns(turn));
   }
 
   Space space_{.partition = PartitionId(7), .generation = Generation(1)};

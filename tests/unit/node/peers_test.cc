@@ -319,7 +319,7 @@ TEST(PeersOfANode, AllowBulkRequestsOnceAllAreKnownToBeUpgraded) {
     hello.protocol_min = least;
     hello.protocol_max = most;
     one.peers.bind(env::ConnectionId(10 * node + most), env::Lane::control, hello);
-    return one.peers.notice_bulk(one.catalog);
+    return one.peers.raise_demand(one.catalog);
   };
   PeersFixture first;
   EXPECT_FALSE(hear(first, 2, 1, 7)) << "n3 is unheard";
