@@ -17,6 +17,8 @@ struct BareOptions {
   // cp: all answers must have one order, even reads at ONE. Nothing: as the history shows.
   std::optional<Mode> mode{};
   SearchBudget budget{};
+  // Nothing: as the history notes, or else strict serializability.
+  std::optional<Isolation> isolation{};
 };
 
 struct ModelCount {
@@ -34,6 +36,7 @@ struct KeyspaceVerdict {
   Sufficiency sufficiency{};
   std::uint64_t weak_reads = 0;  // at ONE; they were only checked for values from nowhere
   VisibilityReport visibility{};
+  IsolationReport isolation{};
 };
 
 struct HistoryVerdict {
@@ -45,7 +48,8 @@ HistoryVerdict judge_history(const History& history, const BareOptions& options 
 // What a keyspace has promised in a run depends on its settings and on the faults. An experiment
 // adds this record to its history, so that judge_history() holds the keyspace to the same promise.
 FaultRecord promise_record(const Evidence& evidence, const RowFacts& facts, const Demands& asked);
-// It also adds these: the regions, and which levels of an ap keyspace had to overlap.
+// It also adds these: the regions, which levels of an ap keyspace had to overlap, and the isolation
+// of transactions.
 std::vector<FaultRecord> visibility_records(const Evidence& evidence, const RowFacts& facts);
 
 }  // namespace rift::chaos::check

@@ -20,6 +20,7 @@ enum class Model : std::uint8_t {
   wallet,    // accounts whose sum must stay
   expiring,  // a register with a time to live
   queue,     // jobs that workers run (jobs.h)
+  txn,       // all transactions of a keyspace, as one key (isolation.h)
   none,      // operations that nobody checks
 };
 std::string_view to_string(Model model);  // "register", "set", ...

@@ -35,6 +35,9 @@ struct Demands {
   // Keys that are more than registers (objects.h): a counter that lost additions, an item that was
   // sold twice.
   Violation objects = Violation::forbidden;
+  // Of transactions. `forbidden` covers those that Evidence::isolation forbids, `must_show` any.
+  // `promised`: forbidden, unless `lost` is not.
+  Violation anomalies = Violation::promised;
   bool are_locks_exclusive = true;  // false: `objects` covers only their fencing tokens
   // Monotonic reads, and in ap also read your writes, by versions.
   Violation sessions = Violation::ignored;

@@ -18,6 +18,7 @@
 #include "chaos/check/convergence.h"
 #include "chaos/check/coverage.h"
 #include "chaos/check/foreign.h"
+#include "chaos/check/isolation.h"
 #include "chaos/check/jobs.h"
 #include "chaos/check/lost.h"
 #include "chaos/check/objects.h"
@@ -77,6 +78,7 @@ struct Evidence {
   fault::Geography geography;
   bool quorums_overlap = false;  // ap: only owners count towards a level
   bool has_levels = true;        // false: another store, which ignores the levels of the operations
+  Isolation isolation = Isolation::strict_serializable;  // what transactions are promised
 };
 
 struct Measured {
@@ -84,6 +86,7 @@ struct Measured {
   bool has_versions = true;
   LinearizabilityReport linearizability;
   ObjectsReport objects;  // keys that are more than registers
+  IsolationReport isolation;
   SideAvailability majority;
   SideAvailability minority;
   SideAvailability roaming;          // the clients of any_node

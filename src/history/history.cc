@@ -5,8 +5,8 @@
 namespace rift::history {
 namespace {
 
-constexpr std::array kind_names = {"read", "write", "cas",    "delete",   "add",   "append",  "incr",
-                                   "buy",  "lock",  "unlock", "transfer", "other", "enqueue", "run"};
+constexpr std::array kind_names = {"read", "write",  "cas",      "delete", "add",     "append", "incr", "buy",
+                                   "lock", "unlock", "transfer", "other",  "enqueue", "run",    "txn"};
 
 }  // namespace
 

@@ -34,6 +34,7 @@ enum class Kind : std::uint8_t {
   other,     // `value` names it, such as "scan": recorded, and checked by nobody
   enqueue,   // a job, which `value` names, to a queue
   run,       // a worker ran that job; this is no request
+  txn,       // reads and appends on several lists, which `value` holds (txn.h)
 };
 
 // The side of the node while links were cut; none outside a cut.

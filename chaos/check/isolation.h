@@ -1,0 +1,96 @@
+// Checks list-append transactions (history/txn.h) for anomalies of isolation, after Kingsbury and
+// Alvaro, "Elle" (VLDB 2020). Each list that was read shows the order of its appends. That orders
+// the transactions, and a cycle in this order is an anomaly with a name from Adya's thesis. Time
+// and memory grow about linearly with the history. Pure functions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "chaos/check/history.h"
+
+namespace rift::chaos::check {
+
+// What a store promises. Each level includes the later ones.
+enum class Isolation : std::uint8_t { strict_serializable, serializable, snapshot_isolation, read_committed };
+constexpr std::string_view isolation_names = "strict-serializable, serializable, snapshot-isolation or read-committed";
+std::string_view to_string(Isolation level);
+std::optional<Isolation> parse_isolation(std::string_view text);
+
+// The gravest come first. docs/reference/isolation.md defines them.
+enum class AnomalyKind : std::uint8_t {
+  garbage_read,
+  duplicate_element,
+  incompatible_order,
+  internal,
+  lost_append,
+  g0,
+  g1a,
+  g1b,
+  g1c,
+  lost_update,
+  g_single,
+  g_nonadjacent,
+  g2,
+  g0_realtime,
+  g1c_realtime,
+  g_single_realtime,
+  g_nonadjacent_realtime,
+  g2_realtime,
+};
+std::string_view to_string(AnomalyKind kind);   // "G2"
+std::string_view meaning_of(AnomalyKind kind);  // "write skew"
+bool forbids(Isolation level, AnomalyKind kind);
+
+// Why one transaction precedes another: the other appended after it (ww), read its append (wr),
+// appended what it had not seen (rw), or began after it had ended.
+enum class Dependency : std::uint8_t { ww, wr, rw, realtime };
+std::string_view to_string(Dependency dependency);
+
+// One example of an anomaly. Its texts contain the keys and elements of the history.
+struct Anomaly {
+  struct Transaction {
+    std::uint64_t index = 0;  // of its operation; sentences call it "T12"
+    std::string steps{};      // "read x [1 2], append 3 to y"
+  };
+  struct Edge {
+    Dependency dependency = Dependency::ww;
+    std::string key{};
+  };
+  AnomalyKind kind = AnomalyKind::g0;
+  std::vector<Transaction> transactions{};
+  std::vector<Edge> cycle{};             // from each transaction to the next; empty: no cycle
+  std::vector<std::string> sentences{};  // of a cycle: one for each edge
+};
+std::string describe(const Anomaly& anomaly);  // its name and its sentences, on one line
+
+struct IsolationOptions {
+  Isolation promised = Isolation::strict_serializable;
+  // The lists at the end, with spaces between the elements. A key that it lacks is not judged.
+  const FinalState* final_state = nullptr;
+};
+
+struct IsolationReport {
+  Isolation promised = Isolation::strict_serializable;
+  std::uint64_t transactions = 0;
+  std::uint64_t committed = 0;  // done, or unknown with an append that was read
+  std::uint64_t keys = 0;
+  // Done transactions that ran at the same time as another one that they depend on, or the reverse.
+  std::uint64_t overlapping = 0;
+  std::vector<Anomaly> anomalies{};  // one of each kind found, allowed or not; the gravest first
+  // Why finding no violation shows nothing, one sentence each. Empty without transactions.
+  std::vector<std::string> missing{};
+
+  // The gravest anomaly that the promised level forbids, or null.
+  const Anomaly* violation() const;
+};
+
+// `operations` may cover all keyspaces. The lists are empty when the history begins.
+IsolationReport check_isolation(std::span<const Operation> operations, std::string_view keyspace,
+                                const IsolationOptions& options = {});
+
+}  // namespace rift::chaos::check
