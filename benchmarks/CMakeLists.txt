@@ -8,6 +8,10 @@ rift_link_optimized_first(repair_load client)
 target_link_libraries(repair_load PRIVATE rift_client rift_engine rift_flags RocksDB::rocksdb nlohmann_json::nlohmann_json
                                           "${RIFT_JEMALLOC_LIBRARY}")
 
+add_executable(transfer_load EXCLUDE_FROM_ALL transfer_load.cc)
+rift_link_optimized_first(transfer_load client)
+target_link_libraries(transfer_load PRIVATE rift_client rift_flags)
+
 find_package(benchmark CONFIG REQUIRED)
 add_executable(micro micro.cc)
 target_link_libraries(micro PRIVATE rift_node rift_engine rift_caller rift_kit rift_flags benchmark::benchmark
@@ -17,4 +21,4 @@ target_link_libraries(micro PRIVATE rift_node rift_engine rift_caller rift_kit r
 rift_entry(e2e.micro_benchmarks COMMAND micro --benchmark_min_time=0.01 NEEDS micro BUSY)
 rift_entry(e2e.bench_compare COMMAND "${CMAKE_SOURCE_DIR}/scripts/bench_compare" --rift $<TARGET_FILE:rift> --rounds 1
            --seconds 0.4 --no-thresholds --only "^(rift|empty|rocksdb) (get_unary|ap16_put_pipe|put_pipe)$" NEEDS floors rift)
-add_dependencies(tests_nightly repair_load)
+add_dependencies(tests_nightly repair_load transfer_load)

@@ -51,6 +51,11 @@ def repair_load(rift: Path) -> Path:
     return beside if beside.exists() else built("repair_load", "benchmarks")
 
 
+def transfer_load(rift: Path) -> Path:
+    beside = rift.parent / "benchmarks/transfer_load"
+    return beside if beside.exists() else built("transfer_load", "benchmarks")
+
+
 def etcd() -> Path:
     """The one in PATH, else one built from its Go module, else Debian's."""
     if installed := shutil.which("etcd"):

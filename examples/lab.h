@@ -25,11 +25,11 @@ inline std::string rift(const std::string& words) {
 // A fresh keyspace with a replica on every node. It is dropped when the example ends.
 class Keyspace {
  public:
-  Keyspace(const std::string& name, const std::string& mode) : name_("example_" + name) {
-    rift("keyspace create " + name_ + " --copies 5 --partitions 1 --mode " + mode);
+  Keyspace(const std::string& name, const std::string& mode, int partitions = 1) : name_("example_" + name) {
+    rift("keyspace create " + name_ + " --copies 5 --partitions " + std::to_string(partitions) + " --mode " + mode);
     if (mode == "ap") return;
-    large_side().get("-").or_throw();           // waits for the first leader
-    rift("members transfer " + name_ + " n5");  // puts it on the majority side
+    large_side().scan("").next_page().or_throw();  // waits for the first leaders
+    rift("members transfer " + name_ + " n5");     // puts them on the majority side
   }
   ~Keyspace() { (void)!std::system(("{ rift net heal && rift keyspace drop " + name_ + "; } >/dev/null").c_str()); }
   Keyspace(const Keyspace&) = delete;

@@ -23,14 +23,14 @@ def rift(words: str) -> str:
 class Keyspace:
     """A fresh keyspace with a replica on every node. It is dropped when the example ends."""
 
-    def __init__(self, name: str, mode: str) -> None:
+    def __init__(self, name: str, mode: str, partitions: int = 1) -> None:
         self._name = f"example_{name}"
-        rift(f"keyspace create {self._name} --copies 5 --partitions 1 --mode {mode}")
+        rift(f"keyspace create {self._name} --copies 5 --partitions {partitions} --mode {mode}")
         atexit.register(rift, f"keyspace drop {self._name}")
         atexit.register(rift, "net heal")
         if mode == "cp":
-            self.large_side().get("-")  # waits for the first leader
-            rift(f"members transfer {self._name} n5")  # puts it on the majority side
+            list(self.large_side().scan(""))  # waits for the first leaders
+            rift(f"members transfer {self._name} n5")  # puts them on the majority side
 
     def small_side(self) -> riftkv.Keyspace:
         """A client that reaches only n1. It has a short deadline, because n1 will lose its quorum."""

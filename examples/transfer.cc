@@ -1,6 +1,6 @@
 // A money transfer (cp). Ann has 100 and spends 80 on both sides of a network partition. An ap
 // keyspace would allow both. A cp keyspace serves only the side with a majority, so she cannot
-// overdraw.
+// overdraw. The accounts are spread over four partitions.
 #include "lab.h"
 
 std::string transfer(const riftkv::Keyspace& bank, const std::string& from, const std::string& to, int amount) {
@@ -17,8 +17,21 @@ std::string transfer(const riftkv::Keyspace& bank, const std::string& from, cons
   }
 }
 
+// A transaction reads all partitions at one instant. A scan could see half of a transfer.
+void audit(const riftkv::Keyspace& bank, const std::vector<std::string>& names) {
+  riftkv::Txn reads = bank.txn();
+  for (const std::string& name : names) reads.get(name);
+  const riftkv::Committed accounts = reads.commit().or_throw();
+  std::int64_t total = 0;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    std::cout << names[i] << " has " << accounts.step(i).number() << '\n';
+    total += accounts.step(i).number();
+  }
+  std::cout << "the audit finds " << total << " in " << accounts.parts().size() << " partitions\n";
+}
+
 int main() {
-  const lab::Keyspace accounts("bank", "cp");
+  const lab::Keyspace accounts("bank", "cp", 4);
   const auto small = accounts.small_side();
   const auto large = accounts.large_side();
   large.put("ann", "100").or_throw();
@@ -30,5 +43,5 @@ int main() {
   lab::heal();
   accounts.converge();
   std::cout << "80 to the tailor: " << transfer(large, "ann", "tailor", 80) << '\n';
-  for (const riftkv::Item& account : large.scan("")) std::cout << account.key() << " has " << account.number() << '\n';
+  audit(large, {"ann", "baker", "tailor"});
 }

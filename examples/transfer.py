@@ -1,7 +1,8 @@
 """A money transfer (cp).
 
 Ann has 100 and spends 80 on both sides of a network partition. An ap keyspace would allow both. A
-cp keyspace serves only the side with a majority, so she cannot overdraw.
+cp keyspace serves only the side with a majority, so she cannot overdraw. The accounts are spread
+over four partitions.
 """
 import lab
 import riftkv
@@ -24,7 +25,19 @@ def transfer(bank: riftkv.Keyspace, source: str, target: str, amount: int) -> st
             return "unknown: look at the accounts before you retry"
 
 
-accounts = lab.Keyspace("bank", "cp")
+def audit(bank: riftkv.Keyspace, *names: str) -> None:
+    """A transaction reads all partitions at one instant. A scan could see half of a transfer."""
+    reads = bank.txn()
+    for name in names:
+        reads.get(name)
+    found = reads.commit()
+    balances = [found.step(i).number for i in range(len(names))]
+    for name, balance in zip(names, balances):
+        print(name, "has", balance)
+    print("the audit finds", sum(balances), "in", len(found.parts), "partitions")
+
+
+accounts = lab.Keyspace("bank", "cp", partitions=4)
 small, large = accounts.small_side(), accounts.large_side()
 large.put("ann", "100")
 
@@ -35,5 +48,4 @@ print("minority side, 80 to the tailor:", transfer(small, "ann", "tailor", 80))
 lab.heal()
 accounts.converge()
 print("80 to the tailor:", transfer(large, "ann", "tailor", 80))
-for account in large.scan(""):
-    print(account.key.decode(), "has", account.number)
+audit(large, "ann", "baker", "tailor")

@@ -41,14 +41,24 @@ class Committed {
   // kept.
   const Item& step(std::size_t index) const;
 
+  struct Part {
+    std::uint32_t partition = 0;
+    // 0 if nothing was written there, or if the response does not tell, as after a retry. The
+    // version of a written item then has revision 0 too, and meets no condition: read the key.
+    std::uint64_t revision = 0;
+  };
+  // The partitions of a two-phase commit; empty if the transaction needed none.
+  const std::vector<Part>& parts() const { return parts_; }
+
  private:
   friend struct detail::Access;
   std::vector<Item> steps_;
+  std::vector<Part> parts_;
 };
 
 // If all conditions hold, all steps run atomically. If not, nothing happens, and the answer is
-// that of a failed cas(): not done, condition_failed. All keys must belong to one partition; keys
-// with the same {tag} do. At most 128 conditions and steps.
+// that of a failed cas(): not done, condition_failed. The keys may be any of the keyspace. At most
+// 128 conditions and steps, or else 1,024 gets, which read one consistent state.
 class [[nodiscard]] Txn {
  public:
   // The key has not been written since `seen` was read. If it was absent, it still is.

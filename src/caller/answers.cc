@@ -73,8 +73,7 @@ void Caller::take(Response response, Time now) {
     const NodeId absent = response.receipt.served_by;
     router_.suspect(open.partition, absent != NodeId() ? absent : node, now);
   }
-  if (open.op && proves_window(response) && session(open.partition).client() == open.op->client)
-    session(open.partition).open();
+  if (open.op && proves_window(response) && session_of(open).client() == open.op->client) session_of(open).open();
   if (response.outcome == Outcome::unknown) {
     ++open.unknown_copies;
     // Unknown with the code of a refusal: this copy was refused, but an earlier one may have run.
@@ -295,7 +294,7 @@ Response Caller::last_refusal(const Open& open) const {
 
 void Caller::leave_session(Open& open, Outcome outcome) {
   if (!open.op) return;
-  Session& mine = session(open.partition);
+  Session& mine = session_of(open);
   if (mine.client() == open.op->client) mine.finish(open.op->sequence, outcome);
   open.op.reset();
 }

@@ -21,6 +21,8 @@ constexpr Duration refusal_time_max = std::chrono::milliseconds(250);
 // If a node is in doubt, a request up to this size, with its expected answer, is repeated without
 // waiting for a busy line. At slow_line_bytes_per_second, the copy costs two seconds at most.
 constexpr std::size_t cheap_copy_bytes_max = 256 * limits::kibi;
+// See holds_up_session(). It also limits how fast an overloaded partition gets new dedup windows.
+constexpr Duration session_patience = std::chrono::milliseconds(250);
 
 Call to_call(Operation operation) {
   Request request;
@@ -284,13 +286,14 @@ void Caller::dispatch(Open& open, Time now) {
       return set_wake(open, open.deadline);
     }
     open.op = mine.start();
+    open.numbered_at = now;
   }
   send(open, now);
 }
 
 void Caller::send(Open& open, Time now) {
   if (now >= open.deadline || is_pointless(open, now)) return set_wake(open, open.deadline);
-  if (open.op && open.op->client != session(open.partition).client()) return restart(open, now);
+  if (open.op && open.op->client != session_of(open).client()) return restart(open, now);
   const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
   const topology::Partition* placed = keyspace != nullptr ? partition_of(open.request, *keyspace) : nullptr;
   if (placed == nullptr) return wait_for_map(open, now);  // dropped since the operation was routed
@@ -327,7 +330,7 @@ Request Caller::request_of(const Open& open, const topology::Keyspace& keyspace,
   // With bare wall clocks, a write cannot supersede a given version, and the node would refuse it.
   read_own_.demand(request, open, open.mode, !keyspace.wall_clock);
   if (open.op) {
-    const Session& mine = session(open.partition);
+    const Session& mine = session_of(open);
     // A sequence number is only valid with its own client id.
     ASSERT(mine.client() == open.op->client);
     request.op = mine.stamp(open.op->sequence, may_have_taken_effect(open));
@@ -357,6 +360,7 @@ void Caller::restart(Open& open, Time now) {
 
 void Caller::on_wake(Open& open, Time now) {
   if (now >= open.deadline) return expire(open, now);
+  if (holds_up_session(open, now)) retire_session(open.partition, now);
   switch (open.state) {
     case State::wants_map:
       return wait_for_map(open, now);
@@ -414,6 +418,7 @@ void Caller::start_queued(PartitionId partition, Time now) {
     queue->second.pop_front();
     if (!is_waiting) continue;  // its deadline has passed
     it->second.op = mine.start();
+    it->second.numbered_at = now;
     send(it->second, now);
   }
 }
@@ -422,6 +427,31 @@ Session& Caller::session(PartitionId partition) {
   const auto it = sessions_.find(partition);
   if (it != sessions_.end()) return it->second;
   return sessions_.emplace(partition, Session(rng_.uuid())).first->second;
+}
+
+Session& Caller::session_of(const Open& open) {
+  const bool is_retired = open.retired && open.op && open.retired->client() == open.op->client;
+  return is_retired ? *open.retired : session(open.partition);
+}
+
+// True if other writes queue behind this one, although their partition may be healthy. A locked key
+// is refused as overloaded, and a transaction also waits for its other partitions.
+bool Caller::holds_up_session(const Open& open, Time now) {
+  const bool may_wait_alone =
+      open.request.verb == Verb::txn || (open.refusal && open.refusal->code == Code::overloaded);
+  if (!may_wait_alone || !open.op || now - open.numbered_at < session_patience) return false;
+  const Session& mine = session(open.partition);
+  if (mine.client() != open.op->client || queues_[open.partition].empty()) return false;
+  return !mine.opened() || mine.floor() == open.op->sequence;
+}
+
+// Later writes get a new client id. Those under way keep theirs, so they are still safe to repeat.
+void Caller::retire_session(PartitionId partition, Time now) {
+  const auto retired = std::make_shared<Session>(std::exchange(session(partition), Session(rng_.uuid())));
+  for (auto& [arrival, open] : operations_) {
+    if (open.op && open.op->client == retired->client()) open.retired = retired;
+  }
+  start_queued(partition, now);
 }
 
 bool Caller::may_have_taken_effect(const Open& open) const { return open.unknown_copies > 0 || !open.attempts.empty(); }

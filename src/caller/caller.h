@@ -128,7 +128,9 @@ class Caller {
     bool has_new_map = false;       // a map has arrived that was fetched after submit()
     PartitionId partition;          // 0: not routed yet
     std::optional<OpId> op;
-    std::vector<Attempt> attempts;  // unanswered; each of them may still take effect
+    Time numbered_at{};                  // when it got `op`
+    std::shared_ptr<Session> retired{};  // see retire_session()
+    std::vector<Attempt> attempts;       // unanswered; each of them may still take effect
     // ap: the nodes that could not serve it or be reached, since a node last refused it for a
     // passing reason. If they are all that there are, the operation ends.
     std::vector<NodeId> unable;
@@ -166,6 +168,9 @@ class Caller {
   void start_queued(PartitionId partition, Time now);
   // It may have been renewed: compare client ids before you use an operation's sequence number.
   Session& session(PartitionId partition);
+  Session& session_of(const Open& open);  // the same, unless its session has been retired
+  bool holds_up_session(const Open& open, Time now);
+  void retire_session(PartitionId partition, Time now);
   // True if a copy is unanswered or was answered as unknown, even if the operation is a read.
   bool may_have_taken_effect(const Open& open) const;
   bool stays_in_region(const Open& open, const topology::Keyspace& keyspace) const;

@@ -33,6 +33,9 @@ void ReadOwn::note(PartitionId partition, const Call& call, Mode mode, const Res
   if (mode == Mode::cp && (is_done || response.code == Code::condition_failed)) {
     LogIndex& seen = indexes_[partition];
     seen = std::max(seen, response.receipt.index);
+    if (!response.results) return;
+    for (const TxnPart& part : response.results->parts)
+      indexes_[part.partition] = std::max(indexes_[part.partition], part.index);
   }
   if (mode == Mode::cp || !is_done || !takes_token(call.request.verb)) return;
   if (!call.read_own) versions_.forget(partition, call.request.key);

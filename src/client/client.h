@@ -78,7 +78,7 @@ struct CallOptions {
   // clock). 0: never.
   Duration ttl{};
   // cp reads of level ONE: the state that is read must include this log index. Take it from
-  // Receipt::index of an earlier answer about the same partition.
+  // Receipt::index of an earlier answer about the same partition, or from Results::parts.
   std::uint64_t token = 0;
   // ap get and writes: Response::version of an earlier answer about the same key. A read returns
   // nothing older, and a write supersedes it.
@@ -92,8 +92,8 @@ struct CallOptions {
   Duration max_staleness{};  // cp get, multi_get: see Request
 };
 
-// A transaction: if all compares hold, then_steps are executed, otherwise else_steps. All keys must
-// belong to one partition; keys with the same {tag} do.
+// A transaction: if all compares hold, then_steps are executed, otherwise else_steps. The keys may
+// be any of one cp keyspace.
 struct TxnRequest {
   std::vector<Compare> compares{};
   std::vector<Step> then_steps{};

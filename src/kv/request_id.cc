@@ -41,6 +41,7 @@ Result<OpId> op_of_request_id(ByteView id, const Request& request) {
 }
 
 bool is_of_request_id(const OpId& op) { return op.sequence >= request_id_sequence; }
+bool belongs_to_least_key(const OpId& op) { return op.sequence == request_id_sequence; }
 
 Response refuse_request_id(RequestId id, const std::string& keyspace) {
   return refuse(id, Code::unsupported, keyspace + " is an ap keyspace, which cannot deduplicate writes by request id",

@@ -14,6 +14,9 @@ constexpr std::size_t request_id_bytes_max = 256;
 Result<OpId> op_of_request_id(ByteView id, const Request& request);
 // Also true if a client numbers its operations from 2^62 on, so that ap keyspaces refuse them.
 bool is_of_request_id(const OpId& op);
+// True only for a result of op_of_request_id(). The Python SDK numbers its writes above that
+// sequence, and resolves them by Request::key.
+bool belongs_to_least_key(const OpId& op);
 
 // The answer to a write with a request id in an ap keyspace, unless that holds counters.
 Response refuse_request_id(RequestId id, const std::string& keyspace);

@@ -5,7 +5,7 @@
 
 namespace rift {
 
-// Any key will do, because all belong to one partition. Empty if there is none.
+// The operation id and the receipt refer to the partition of this key. Empty if there is none.
 inline Bytes first_key(const Operands& operands) {
   if (!operands.compares.empty()) return operands.compares.front().key;
   if (!operands.then_steps.empty()) return operands.then_steps.front().key;

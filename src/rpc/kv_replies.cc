@@ -136,6 +136,12 @@ void fill_results(const Results& results, v1::Results& message) {
   message.set_compacted(results.compacted.value());
   message.set_deleted(results.deleted);
   message.set_partition(results.partition.value());
+  for (const TxnPart& part : results.parts) {
+    v1::TxnPart& out = *message.add_parts();
+    out.set_partition(part.partition.value());
+    out.set_index(part.index.value());
+    out.set_revision(part.revision.value());
+  }
   for (const Event& event : results.events) {
     v1::Event& out = *message.add_events();
     out.set_kind(static_cast<v1::EventKind>(event.kind));
@@ -155,6 +161,11 @@ Results to_results(v1::Results& message) {
   results.compacted = Revision(message.compacted());
   results.deleted = message.deleted();
   results.partition = PartitionId(message.partition());
+  for (const v1::TxnPart& part : message.parts()) {
+    results.parts.push_back({.partition = PartitionId(part.partition()),
+                             .index = LogIndex(part.index()),
+                             .revision = Revision(part.revision())});
+  }
   for (v1::Event& event : *message.mutable_events()) {
     // Leave out kinds that only newer servers know.
     if (!v1::EventKind_IsValid(event.kind()) || event.kind() == v1::EVENT_KIND_UNSPECIFIED) continue;

@@ -118,9 +118,11 @@ void fill(const Operands& operands, v1::TxnOperation& message) {
 
 Result<void> take_txn(v1::TxnOperation& message, Request& request) {
   const int total = message.compares_size() + message.then_steps_size() + message.else_steps_size();
-  if (static_cast<std::size_t>(total) > limits::txn_operations_max)
-    return fail(Code::too_large,
-                fmt::format("the request has {} operations, the limit is {}", total, limits::txn_operations_max));
+  const bool only_gets = std::count_if(message.then_steps().begin(), message.then_steps().end(),
+                                       [](const v1::Step& step) { return step.has_get(); }) == total;
+  const std::size_t most = only_gets ? txn_gets_max : limits::txn_operations_max;
+  if (static_cast<std::size_t>(total) > most)
+    return fail(Code::too_large, fmt::format("the request has {} operations, the limit is {}", total, most));
   request.verb = Verb::txn;
   Operands& operands = request.operands.ensure();
   for (v1::Compare& compare : *message.mutable_compares()) {

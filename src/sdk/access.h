@@ -28,7 +28,7 @@ struct Access {
   // `has_value` is false if the answer does not carry the value of a key that it has found.
   static Item item(const rift::Item& from, bool has_value = true);
   static Deleted deleted(std::optional<bool> existed);
-  static Committed committed(std::vector<Item> steps);
+  static Committed committed(std::vector<Item> steps, const std::vector<rift::TxnPart>& parts);
   static Watch watch(std::shared_ptr<Watching> state) { return Watch(std::move(state)); }
   static Lock lock(std::shared_ptr<Held> held) { return Lock(std::move(held)); }
   static const Held& held(const Lock& lock) { return *lock.held_; }

@@ -66,7 +66,7 @@ Answer<Committed> to_committed(const std::vector<rift::Step>& steps, const rift:
   const bool read_too_much = from.code == rift::Code::too_large && from.receipt.index != rift::LogIndex() && !reads;
   if (!from.is_done() && !read_too_much) return Access::failed<Committed>(from);
   const rift::Results results = from.results ? *from.results : rift::Results();
-  if (results.succeeded) return Access::done(Access::committed(items_of(steps, results.items)), from);
+  if (results.succeeded) return Access::done(Access::committed(items_of(steps, results.items), results.parts), from);
   Error error{.code = Code::condition_failed, .why = "the condition did not hold"};
   for (const rift::Item& item : results.items) error.current.push_back(Access::item(item));
   return Access::failed<Committed>(std::move(error), from);

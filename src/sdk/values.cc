@@ -168,9 +168,12 @@ Deleted Access::deleted(std::optional<bool> existed) {
   return deleted;
 }
 
-Committed Access::committed(std::vector<Item> steps) {
+Committed Access::committed(std::vector<Item> steps, const std::vector<rift::TxnPart>& parts) {
   Committed committed;
   committed.steps_ = std::move(steps);
+  committed.parts_.reserve(parts.size());
+  for (const rift::TxnPart& part : parts)
+    committed.parts_.push_back({.partition = part.partition.value(), .revision = part.revision.value()});
   return committed;
 }
 

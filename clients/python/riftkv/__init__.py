@@ -13,10 +13,11 @@ PYTEST_DONT_REWRITE: without this word, pytest warns if the package was imported
 from riftkv import aio
 from riftkv._blocking import Client, Keyspace, Lock, Txn, Watch, connect
 from riftkv._errors import ConditionFailed, Failure, NotDone, Unknown
-from riftkv._values import Change, Changes, Committed, Deleted, Item, Level, NoValue, Range, Receipt, Retry, Version, Written
+from riftkv._values import (Change, Changes, Committed, Deleted, Item, Level, NoValue, Part, Range, Receipt, Retry,
+                            Version, Written)
 
 __all__ = [
     "Change", "Changes", "Client", "Committed", "ConditionFailed", "Deleted", "Failure", "Item", "Keyspace", "Level",
-    "Lock", "NoValue", "NotDone", "Range", "Receipt", "Retry", "Txn", "Unknown", "Version", "Watch", "Written",
+    "Lock", "NoValue", "NotDone", "Part", "Range", "Receipt", "Retry", "Txn", "Unknown", "Version", "Watch", "Written",
     "aio", "connect",
 ]

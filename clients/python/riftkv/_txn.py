@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from riftkv._caller import failure_of
 from riftkv._errors import ConditionFailed, NotDone
-from riftkv._values import Committed, Data, Item, Receipt, Version, to_bytes, to_ms
+from riftkv._values import Committed, Data, Item, Part, Receipt, Version, to_bytes, to_ms
 from riftkv.v1 import kv_pb2 as kv
 
 if TYPE_CHECKING:
@@ -36,7 +36,8 @@ def unchanged(seen: Item) -> kv.Condition:
 class Builder:
     """If all conditions hold, all steps run atomically. If not, commit() raises ConditionFailed.
 
-    All keys must belong to one partition; keys with the same {tag} do. At most 128 conditions and steps.
+    The keys may be any of the keyspace. At most 128 conditions and steps, or else 1,024 gets, which
+    read one consistent state.
     """
 
     def __init__(self, keyspace: str) -> None:
@@ -114,4 +115,5 @@ def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
     for step, item in zip(txn.then_steps, reply.results.items):
         item.found = item.found and not step.HasField("delete")
         item.value = step.put.value if step.HasField("put") else item.value
-    return Committed(tuple(Item._of(item.key, item, receipt) for item in reply.results.items), receipt)
+    parts = tuple(Part(part.partition, part.revision) for part in reply.results.parts)
+    return Committed(tuple(Item._of(item.key, item, receipt) for item in reply.results.items), receipt, parts)

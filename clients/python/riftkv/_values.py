@@ -191,9 +191,20 @@ class Deleted:
 
 
 @dataclass(frozen=True)
+class Part:
+    """One partition of a two-phase commit."""
+
+    partition: int
+    #: 0 if nothing was written there, or if the response does not tell, as after a retry. The version
+    #: of a written item then has revision 0 too, and meets no condition: read the key.
+    revision: int
+
+
+@dataclass(frozen=True)
 class Committed:
     _steps: tuple[Item, ...]
     receipt: Receipt
+    parts: tuple[Part, ...] = ()  # empty if the transaction needed no two-phase commit
 
     def step(self, index: int) -> Item:
         """The item after a step. Steps are numbered from 0, and conditions do not count."""

@@ -79,6 +79,11 @@ json to_json(const Results& results, bool with_tokens) {
                 {"compacted", json_number(results.compacted.value())},
                 {"deleted", json_number(results.deleted)}};
   if (!results.next_key.empty()) put_bytes(value, "next_key", results.next_key.view());
+  for (const TxnPart& part : results.parts) {
+    value["parts"].push_back({{"partition", part.partition.value()},
+                              {"index", json_number(part.index.value())},
+                              {"revision", json_number(part.revision.value())}});
+  }
   return value;
 }
 
@@ -267,16 +272,23 @@ void show_items(const std::vector<Item>& items, bool keys_only) {
   }
 }
 
+// Across partitions, revision 0 does not prove that nothing has changed.
+std::string txn_effect(const Results& results) {
+  if (results.parts.size() > 1) return fmt::format("across {} partitions", results.parts.size());
+  return results.revision == Revision() ? "nothing changed" : fmt::format("revision {}", results.revision.value());
+}
+
 void show_results(const Show& show, const Response& response) {
   const Results& results = *response.results;
   const std::string took = fmt::format("{:.1f} ms", to_milliseconds(show.took));
-  if (show.verb == "txn" && !results.succeeded && results.items.empty() && results.revision == Revision()) {
+  const bool may_omit_steps = response.receipt.duplicate && !results.parts.empty();
+  const bool ran_no_step = results.items.empty() && results.revision == Revision() && !may_omit_steps;
+  if (show.verb == "txn" && !results.succeeded && ran_no_step) {
     write_out("DONE   nothing was changed: a condition is false   {}\n", took);
   } else if (show.verb == "txn") {
     write_out("DONE   {}   {}   {}\n",
               results.succeeded ? "the 'then' branch ran" : "the 'else' branch ran: a condition is false",
-              results.revision == Revision() ? "nothing changed" : fmt::format("revision {}", results.revision.value()),
-              took);
+              txn_effect(results), took);
   } else if (show.verb == "del") {
     write_out("DONE   {} deleted   {}\n", results.deleted, took);
   } else if (show.verb == "compact") {

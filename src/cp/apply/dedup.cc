@@ -28,10 +28,11 @@ std::size_t value_bytes(const wire::DedupOutcome& outcome) {
   std::size_t bytes = outcome.seen.size();
   if (!outcome.results) return bytes;
   for (const Item& item : outcome.results->items) bytes += item.key.size() + item.value.size() + item_overhead_bytes;
-  return bytes + outcome.results->parts.size() * part_overhead_bytes;
+  return bytes;
 }
+// The read tokens of a transaction count as such a key, so they outlast its values.
 std::size_t next_key_bytes(const wire::DedupOutcome& outcome) {
-  return outcome.results ? outcome.results->next_key.size() : 0;
+  return outcome.results ? outcome.results->next_key.size() + outcome.results->parts.size() * part_overhead_bytes : 0;
 }
 std::size_t seen_bytes(const wire::DedupOutcome& outcome) { return value_bytes(outcome) + next_key_bytes(outcome); }
 
@@ -40,13 +41,12 @@ std::size_t seen_bytes(const wire::DedupOutcome& outcome) { return value_bytes(o
 void omit_values(wire::DedupOutcome& outcome) {
   outcome.seen = Bytes();
   outcome.seen_omitted = true;
-  if (!outcome.results) return;
-  outcome.results->items.clear();
-  outcome.results->parts.clear();
+  if (outcome.results) outcome.results->items.clear();
 }
 void omit_next_key(wire::DedupOutcome& outcome) {
   outcome.seen_omitted = true;
   outcome.results->next_key = Bytes();
+  outcome.results->parts.clear();
 }
 
 std::size_t cost(const wire::DedupOutcome& outcome) { return sizeof(outcome) + seen_bytes(outcome); }

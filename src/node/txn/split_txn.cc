@@ -65,7 +65,7 @@ SplitTxn::SplitTxn(const Request& request, const topology::Keyspace& keyspace) {
     parts_[else_parts_.emplace_back(part_of(step.key))].operands.else_steps.push_back(step);
   routed_ = part_of(request.key);
   // A retry with a request id may list its steps in another order.
-  home_ = request.op && is_of_request_id(*request.op) ? part_of(least_key(request)) : routed_;
+  home_ = request.op && belongs_to_least_key(*request.op) ? part_of(least_key(request)) : routed_;
 }
 
 wire::TxnBranch SplitTxn::branch() const {

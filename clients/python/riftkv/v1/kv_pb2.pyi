@@ -390,13 +390,14 @@ class ResolveOperation(_message.Message):
     def __init__(self) -> None: ...
 
 class Results(_message.Message):
-    __slots__ = ["compacted", "deleted", "events", "items", "next_key", "partition", "revision", "succeeded"]
+    __slots__ = ["compacted", "deleted", "events", "items", "next_key", "partition", "parts", "revision", "succeeded"]
     COMPACTED_FIELD_NUMBER: _ClassVar[int]
     DELETED_FIELD_NUMBER: _ClassVar[int]
     EVENTS_FIELD_NUMBER: _ClassVar[int]
     ITEMS_FIELD_NUMBER: _ClassVar[int]
     NEXT_KEY_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    PARTS_FIELD_NUMBER: _ClassVar[int]
     REVISION_FIELD_NUMBER: _ClassVar[int]
     SUCCEEDED_FIELD_NUMBER: _ClassVar[int]
     compacted: int
@@ -405,9 +406,10 @@ class Results(_message.Message):
     items: _containers.RepeatedCompositeFieldContainer[Item]
     next_key: bytes
     partition: int
+    parts: _containers.RepeatedCompositeFieldContainer[TxnPart]
     revision: int
     succeeded: bool
-    def __init__(self, succeeded: bool = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., next_key: _Optional[bytes] = ..., revision: _Optional[int] = ..., compacted: _Optional[int] = ..., deleted: _Optional[int] = ..., events: _Optional[_Iterable[_Union[Event, _Mapping]]] = ..., partition: _Optional[int] = ...) -> None: ...
+    def __init__(self, succeeded: bool = ..., items: _Optional[_Iterable[_Union[Item, _Mapping]]] = ..., next_key: _Optional[bytes] = ..., revision: _Optional[int] = ..., compacted: _Optional[int] = ..., deleted: _Optional[int] = ..., events: _Optional[_Iterable[_Union[Event, _Mapping]]] = ..., partition: _Optional[int] = ..., parts: _Optional[_Iterable[_Union[TxnPart, _Mapping]]] = ...) -> None: ...
 
 class ScanOperation(_message.Message):
     __slots__ = ["cursor", "end", "keys_max", "keys_only"]
@@ -473,6 +475,16 @@ class TxnOperation(_message.Message):
     else_steps: _containers.RepeatedCompositeFieldContainer[Step]
     then_steps: _containers.RepeatedCompositeFieldContainer[Step]
     def __init__(self, compares: _Optional[_Iterable[_Union[Compare, _Mapping]]] = ..., then_steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ..., else_steps: _Optional[_Iterable[_Union[Step, _Mapping]]] = ...) -> None: ...
+
+class TxnPart(_message.Message):
+    __slots__ = ["index", "partition", "revision"]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    REVISION_FIELD_NUMBER: _ClassVar[int]
+    index: int
+    partition: int
+    revision: int
+    def __init__(self, partition: _Optional[int] = ..., index: _Optional[int] = ..., revision: _Optional[int] = ...) -> None: ...
 
 class UnlockOperation(_message.Message):
     __slots__ = ["holder"]
