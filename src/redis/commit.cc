@@ -48,7 +48,8 @@ Step step_of(const Bytes& key, const Draft::Entry& entry) {
 // The replicas will compute the same pages, so the next job need not read them.
 void cache_pages(Draft::Entry& entry, Snapshot& snapshot) {
   const rows::Tree::Saved saved = entry.tree.save();
-  for (const auto& [id, page] : saved.pages) snapshot.cache(saved.garbage.tree, id, page);
+  const PartitionId partition = snapshot.partition_of(entry.rows_of);
+  for (const auto& [id, page] : saved.pages) snapshot.cache({partition, saved.garbage.tree, id}, page);
 }
 
 Compare unchanged(const Item& item, std::span<const Job> jobs) {
@@ -62,6 +63,10 @@ Compare unchanged(const Item& item, std::span<const Job> jobs) {
 
 Result<Operands> bulk_txn_of(Draft& draft) {
   Operands txn{.revision = draft.snapshot().revision().value_or(Revision()), .is_bulk = true};
+  for (const auto& [partition, part] : draft.snapshot().parts()) {
+    if (part.revision && !draft.snapshot().revision())
+      txn.read_at.push_back({.partition = partition, .revision = *part.revision});
+  }
   std::size_t bytes = 0;
   txn.then_steps.reserve(draft.entries().size());
   for (auto& [key, entry] : draft.entries()) {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include <fmt/format.h>
-
 #include "redis/commit.h"
 #include "redis/limits.h"
 #include "redis/shared.h"
@@ -19,8 +17,6 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 // A txn that runs out of time is unknown for its whole group. So it gets this long, even if the
 // oldest job has less left.
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
-// Includes the run that asked for the read.
-constexpr Duration prompt_read_max = 2 * script_time_max;
 constexpr int conflicts_before_claim = 2;
 constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
 // Nodes of earlier releases make no claims. So after this many txns in a row, a queue rests for the
@@ -48,10 +44,9 @@ Request request_to(const CpQueue::Options& options) {
   return request;
 }
 
-// True if one job has used most of its time for reads that were all answered promptly. A retry
-// would end in the same way.
-bool is_too_long(const Group& group, Duration taken) {
-  return group.jobs.size() == 1 && !group.has_stalled && taken > command_budget / 2;
+bool uses_several_partitions(Draft& draft) {
+  const auto partition = [&](const auto& entry) { return draft.snapshot().partition_of(entry.first); };
+  return std::ranges::adjacent_find(draft.entries(), std::not_equal_to(), partition) != draft.entries().end();
 }
 
 std::uint64_t new_ticket(Shared& shared) {
@@ -63,13 +58,23 @@ std::uint64_t new_ticket(Shared& shared) {
 }  // namespace
 
 CpQueue::CpQueue(Options options, Shared& shared)
-    : options_(std::move(options)), store_(shared.store), shared_(shared), waiters_(request_to(options_), store_) {}
+    : options_(std::move(options)),
+      store_(shared.store),
+      shared_(shared),
+      keyspace_(shared.catalog, &shared.catalog->keyspaces.at(options_.keyspace)),
+      waiters_(request_to(options_), store_) {}
+
+Time CpQueue::free_at(std::uint64_t ticket) const {
+  if (!options_.spans) return shared_.claims.free_at(options_.partition, ticket);
+  Time last{};
+  for (const topology::Partition& each : keyspace_->partitions)
+    last = std::max(last, shared_.claims.free_at(each.id, ticket));
+  return last;
+}
 
 // A queue takes its ticket when it first yields, so later claims do not hold it up.
 bool CpQueue::must_yield() {
-  const auto is_held = [&](std::uint64_t ticket) {
-    return shared_.claims.free_at(options_.partition, ticket) > store_.now().steady;
-  };
+  const auto is_held = [&](std::uint64_t ticket) { return free_at(ticket) > store_.now().steady; };
   if (!options_.takes_writes || !is_held(UINT64_MAX)) return false;
   if (ticket_ == 0) ticket_ = new_ticket(shared_);
   return is_held(ticket_) && store_.now().steady + txn_budget_min < waiting_.front().deadline;
@@ -78,21 +83,23 @@ bool CpQueue::must_yield() {
 Time CpQueue::next_wake() const {
   if (!open_.empty()) return Time::max();
   if (waiting_.empty() || is_resting_) return waiters_.next_wake();
-  return std::min(waiters_.next_wake(), shared_.claims.free_at(options_.partition, ticket_));
+  return std::min({waiters_.next_wake(), holds_.next_wake(), ready_ > 0 ? free_at(ticket_) : Time::max()});
 }
 
 void CpQueue::advance() {
   while (open_.empty()) {
     for (Job& probe : waiters_.advance()) add(std::move(probe));
-    if (is_resting_ || waiting_.empty() || must_yield()) return;
+    ready_ = holds_.sort(waiting_);
+    if (is_resting_ || ready_ == 0 || must_yield()) return;
     std::vector<Job> jobs = take_group();
-    may_overlap_ = run_alone_ == 0 && std::ranges::none_of(jobs, &Job::reads);
+    may_overlap_ = !options_.spans && holds_.is_idle() && run_alone_ == 0 && std::ranges::none_of(jobs, &Job::reads);
     group_began_ = store_.now().steady;
     begin(std::move(jobs));
   }
   // A client may send in parallel only after its first operation was answered. The replicas
   // remember each txn since the oldest open one, so that distance is limited.
-  while (may_overlap_ && !op_.first && !open_.empty() && op_.sequence + 1 - open_.front().sequence < open_groups_max) {
+  const OpId& op = ops_[options_.partition];
+  while (may_overlap_ && !op.first && !open_.empty() && op.sequence + 1 - open_.front().sequence < open_groups_max) {
     if (waiting_.empty() || waiters_.size() > 0 || must_yield()) return;
     std::vector<Job> jobs = take_plain_group();
     if (jobs.empty()) return;
@@ -126,89 +133,58 @@ std::vector<Job> CpQueue::take_plain_group() {
 std::vector<Job> CpQueue::take_group() {
   std::vector<Job> jobs;
   const std::size_t operations_max = options_.takes_writes ? limits::txn_operations_max : limits::batch_ops_max;
-  const std::size_t jobs_max = run_alone_ > 0 ? 1 : group_jobs_max;
+  const std::size_t jobs_max =
+      run_alone_ > 0 || waiting_.front().hold.runs_alone ? 1 : std::min(ready_, group_jobs_max);
   Footprint footprint;
   for (std::size_t bytes = 0; !waiting_.empty() && jobs.size() < jobs_max; waiting_.pop_front()) {
     Job& job = waiting_.front();
     footprint.add(job);
     bytes += job.bytes;
-    if (!jobs.empty() && (footprint.operations() > operations_max || bytes > group_bytes_soft)) break;
+    if (!jobs.empty() && (job.hold.runs_alone || footprint.operations() > operations_max || bytes > group_bytes_soft))
+      break;
     jobs.push_back(std::move(job));
   }
   return jobs;
 }
 
 void CpQueue::begin(std::vector<Job> jobs) {
-  Group& group = open_.emplace_back(Group{.jobs = std::move(jobs),
-                                          .snapshot = {shared_.pages, options_.partition},
-                                          .seed = shared_.random.next(),
-                                          .now = store_.now().wall,
-                                          .is_bulk = shared_.has_bulk});
+  Group& group = open_.emplace_back(
+      Group{.jobs = std::move(jobs),
+            .snapshot = {shared_.pages, options_.partition, options_.spans ? keyspace_.get() : nullptr},
+            .seed = shared_.random.next(),
+            .now = store_.now().wall,
+            .is_bulk = shared_.has_bulk || options_.spans});
   if (serves_few_) group.served_max = group.jobs.front().invocations.empty() ? 1 : 0;
   for (const Job& job : group.jobs) {
     open_sessions_.insert(job.session);
     for (const Bytes& key : job.reads ? job.keys : std::span<const Bytes>()) group.snapshot.find(key);
   }
   if (group.snapshot.misses() == 0) return run(group);
+  if (options_.spans && conflicts_ == 0 && group.snapshot.misses() <= limits::batch_ops_max &&
+      std::ranges::none_of(group.jobs, &Job::writes))
+    return read_with_locks(group);
   for (const Bytes& key : likely_keys_) group.snapshot.find(key);
   read(group);
 }
 
-void CpQueue::read(Group& group) {
-  const Job& first = group.jobs.front();
-  if (group.snapshot.is_too_large())
-    return on_refusal(group,
-                      refuse({}, Code::too_large, fmt::format("a command can read at most {} bytes", read_bytes_max)));
-  const Time now = store_.now().steady;
-  if (group.token != 0 && first.deadline <= now) {
-    if (group.served.empty() && is_too_long(group, now - group_began_))
-      return finish_with(group,
-                         Reply::error(first.stopped(
-                             "it needs too many reads, one after another; work on fewer keys or elements at a time")));
-    return put_back(group,
-                    Reply::error("REFUSED nothing was changed: the command could not read all its data in time"));
-  }
+Request CpQueue::request_for(const Bytes& key, const Group& group) const {
   Request request = request_to(options_);
-  request.verb = Verb::multi_get;
-  request.key = first.keys.front();
-  // A write that changes nothing, such as a SETNX that fails, ends after the first read. Later
-  // reads are checked against that one, so any replica that has reached it may answer them.
-  request.level = group.token != 0 ? Level::one : options_.takes_writes ? Level::majority : options_.level;
-  request.token = group.token;
-  if (group.token == 0) request.max_staleness = options_.max_staleness;
-  Operands& operands = request.operands.emplace();
-  operands.is_bulk = group.is_bulk;
-  if (group.is_bulk) {
-    operands.then_steps = group.snapshot.next_steps(request.key);
-  } else {
-    const bool reads_ttl = std::ranges::any_of(group.jobs, &Job::reads_ttl);
-    if (reads_ttl) request.verb = Verb::txn;
-    for (const Bytes& key : group.snapshot.missing_keys())
-      operands.then_steps.push_back({.key = key, .tells_ttl = reads_ttl});
-  }
-  // A later read gets time to end, so that the check above names the cause of a failure.
-  const Time deadline = group.token != 0 ? std::max(first.deadline, now + prompt_read_max) : first.deadline;
-  store_.send(std::move(request), deadline, [this, &group, now](const Response& response) {
-    group.has_stalled = group.has_stalled || store_.now().steady - now > prompt_read_max;
-    on_read(group, response);
-  });
+  request.partition = group.snapshot.partition_of(key);
+  request.verb = Verb::txn;
+  request.level = options_.level;
+  request.key = key;
+  return request;
 }
 
-void CpQueue::on_read(Group& group, const Response& response) {
-  if (response.outcome != Outcome::done) return on_refusal(group, response);
-  Results results = *response.results;
-  if (!group.is_bulk) {
-    for (const Item& item : results.items) {
-      // A txn that only reads reports no revision.
-      results.revision = std::max(results.revision, item.version.modify_revision);
-      if (!decode_value(item.value).is_packed)
-        return finish_with(group, Reply::error("REFUSED nothing was changed: this node has not reached all members "
-                                               "since its upgrade, so it cannot read large collections yet"));
-    }
-  }
-  if (group.token == 0) group.token = response.receipt.index.value();
-  if (!group.snapshot.take(results)) return on_conflict(group);
-  group.snapshot.misses() > 0 ? read(group) : run(group);
+void CpQueue::send(Request request, Time deadline, StoreCalls::Done done) {
+  store_.send(std::move(request), deadline, std::move(done),
+              [this](const Response& refusal) { return may_be_of_one_key(refusal); });
+}
+
+bool CpQueue::may_be_of_one_key(const Response& refusal) const {
+  const Code code = refusal.code;
+  if (code == Code::overloaded) return keyspace_->partitions.size() > 1;
+  return options_.spans && (code == Code::no_leader || code == Code::timeout || code == Code::unreachable);
 }
 
 void CpQueue::run(Group& group) {
@@ -218,40 +194,48 @@ void CpQueue::run(Group& group) {
   defer(group.jobs, std::max<std::size_t>(group.results.size(), 1));
   if (!has_ended && !has_misses) return run(group);
   if (has_misses) {
+    if (!group.has_read && !group.snapshot.items().empty()) return on_conflict(group);  // the locks are gone
     if (group.is_bulk) likely_keys_.clear();
     for (const auto& [key, entry] : draft.entries()) likely_keys_.push_back(key);
     return group.is_bulk ? read(group) : on_conflict(group);
   }
-  if (std::ranges::none_of(draft.entries(), [](const auto& it) { return it.second.is_changed; }))
+  // The partitions were read at different moments. Only a txn shows that their values belong together.
+  const bool needs_check = options_.spans && group.has_read && uses_several_partitions(draft);
+  if (!needs_check && std::ranges::none_of(draft.entries(), [](const auto& it) { return it.second.is_changed; }))
     return finish(group, group.snapshot.revision().value_or(Revision()));
   auto txn = group.is_bulk ? bulk_txn_of(draft) : plain_txn_of(draft, group.jobs);
   txn ? commit(group, std::move(*txn)) : on_refusal(group, refuse({}, txn.error().code, txn.error().detail));
 }
 
 void CpQueue::commit(Group& group, Operands txn) {
-  ASSERT(options_.takes_writes);
   ASSERT(group.snapshot.misses() == 0);
   ASSERT(std::ranges::none_of(group.results, &JobRun::was_stopped));
-  if (op_.client.is_zero()) op_ = {.client = shared_.random.uuid(), .first = true};
-  group.sequence = ++op_.sequence;
-  // After a txn in doubt, the next one runs alone, so its floor shuts that one out.
-  op_.floor = open_.front().sequence;
-  Request request = request_to(options_);
-  request.verb = Verb::txn;
-  request.level = options_.level;
-  request.key = group.jobs.front().keys.front();
+  const auto write = std::ranges::find_if(txn.then_steps, [](const Step& step) { return step.verb != Verb::get; });
+  const bool writes = write != txn.then_steps.end();
+  ASSERT(writes ? options_.takes_writes : options_.spans);
+  // A home partition that writes saves a step of the two-phase commit.
+  Request request = request_for(writes ? write->key : txn.then_steps.front().key, group);
   request.operands = std::move(txn);
-  request.op = op_;
+  OpId* op = writes ? &ops_[request.partition] : nullptr;
+  if (writes) {
+    if (op->client.is_zero()) *op = {.client = shared_.random.uuid(), .first = true};
+    group.sequence = ++op->sequence;
+    // After a txn in doubt, the next one runs alone, so its floor shuts that one out. A txn across
+    // partitions that is in doubt holds its locks instead.
+    op->floor = open_.front().sequence;
+    request.op = *op;
+  }
   const Time deadline = std::max(group.jobs.front().deadline, store_.now().steady + txn_budget_min);
-  store_.send(std::move(request), deadline, [this, &group](const Response& response) { on_txn(group, response); });
+  send(std::move(request), deadline, [this, &group, op](const Response& response) { on_txn(group, op, response); });
 }
 
-void CpQueue::on_txn(Group& group, const Response& response) {
-  if (response.code == Code::dedup_expired) op_ = {};
+// `op` is null if the txn only checks.
+void CpQueue::on_txn(Group& group, OpId* op, const Response& response) {
+  if (op != nullptr && response.code == Code::dedup_expired) *op = {};
   if (response.outcome != Outcome::done) return on_refusal(group, response);
-  op_.first = false;
+  if (op != nullptr) op->first = false;
   if (!response.results->succeeded) return on_conflict(group);
-  if (is_weaker(response.receipt.reached, response.receipt.asked))
+  if (op != nullptr && is_weaker(response.receipt.reached, response.receipt.asked))
     return finish_with(group,
                        Reply::error("UNKNOWN a majority has the write, but not all replicas have acknowledged it"));
   if (!group.is_bulk && group.snapshot.revision()) rest_if_due();
@@ -259,12 +243,15 @@ void CpQueue::on_txn(Group& group, const Response& response) {
 }
 
 void CpQueue::on_conflict(Group& group) {
-  // Far from the leader, a claim must outlast the next attempt. Few attempts fit into a command's
-  // time, so a slow one counts twice.
-  const Duration attempt = topology::has_regions(*shared_.catalog) ? store_.now().steady - group_began_ : Duration();
+  // Far from the leader, or with two phases, a claim must outlast the next attempt. Few attempts fit
+  // into a command's time, so a slow one counts twice.
+  const bool may_be_slow = options_.spans || topology::has_regions(*shared_.catalog);
+  const Duration attempt = may_be_slow ? store_.now().steady - group_began_ : Duration();
   if (group.is_bulk) conflicts_ += attempt > claim_per_conflict ? 2 : 1;
-  if (group.is_bulk && conflicts_ >= conflicts_before_claim)
+  if (group.is_bulk && conflicts_ >= conflicts_before_claim) {
+    for (const auto& [partition, part] : group.snapshot.parts()) claimed_.insert(partition);
     claim(std::max(conflicts_ * claim_per_conflict, 2 * attempt));
+  }
   put_back(group, Reply::error("REFUSED nothing was changed: the command repeatedly conflicted with writes to the same "
                                "keys through other nodes"));
 }
@@ -272,6 +259,7 @@ void CpQueue::on_conflict(Group& group) {
 void CpQueue::on_refusal(Group& group, const Response& response) {
   may_overlap_ = false;
   likely_keys_.clear();
+  if (response.outcome == Outcome::not_done && may_be_of_one_key(response)) return hold(group, error_of(response));
   const bool is_of_one_job = response.code == Code::too_large || response.code == Code::condition_failed ||
                              response.code == Code::disk_full || response.code == Code::invalid;
   const bool is_final =
@@ -288,6 +276,15 @@ void CpQueue::on_refusal(Group& group, const Response& response) {
     group.jobs.front().deadline = {};  // its time is used up, so put_back() refuses it
   }
   put_back(group, error_of(response));
+}
+
+// A script chooses keys as it runs, and a waiter brings its own.
+void CpQueue::hold(Group& group, const Reply& refusal) {
+  const auto has_waiters = [this](const Bytes& key) { return waiters_.wait_for(key); };
+  for (Job& job : group.jobs)
+    holds_.add(job, refusal.text, job.scripts.empty() && std::ranges::none_of(job.keys, has_waiters));
+  end_turn();
+  put_back(group, refusal);
 }
 
 Group CpQueue::close(Group& group) {
@@ -343,11 +340,13 @@ void CpQueue::put_back(Group& group, const Reply& to_the_late) {
 
 void CpQueue::claim(Duration duration) {
   if (ticket_ == 0) ticket_ = new_ticket(shared_);
-  shared_.published.push_back(shared_.claims.claim(options_.partition, ticket_, duration, store_.now().steady));
+  for (const PartitionId partition : claimed_)
+    shared_.published.push_back(shared_.claims.claim(partition, ticket_, duration, store_.now().steady));
 }
 
 void CpQueue::end_turn() {
   if (std::exchange(conflicts_, 0) >= conflicts_before_claim) claim(Duration::zero());
+  claimed_.clear();
   ticket_ = 0;
   serves_few_ = false;
   likely_keys_.clear();

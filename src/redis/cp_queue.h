@@ -7,6 +7,9 @@
 //
 // Plain writes read nothing, so several groups of them may be under way. A txn may be repeated or
 // overtaken, so two such groups never hold jobs of the same connection.
+//
+// Jobs with keys in several partitions share a queue that spans the keyspace. To the other queues
+// it is like another node: they share no state, and its writes wake their waiters through watches.
 #pragma once
 
 #include <deque>
@@ -16,6 +19,7 @@
 #include <vector>
 
 #include "redis/group.h"
+#include "redis/holds.h"
 
 namespace rift::redis {
 
@@ -25,13 +29,15 @@ class CpQueue {
  public:
   struct Options {
     std::string keyspace;
-    PartitionId partition;
+    PartitionId partition;  // with `spans`, the first of the keyspace
+    bool spans = false;
     Level level = Level::unspecified;
     // Jobs that only read have a queue of their own, so that they do not wait for the disk.
     bool takes_writes = false;
     Duration max_staleness{};  // only without takes_writes
     friend auto operator<=>(const Options&, const Options&) = default;
   };
+  // The keyspace must be in Shared::catalog.
   CpQueue(Options options, Shared& shared);
 
   void add(Job job) { waiting_.push_back(std::move(job)); }
@@ -40,7 +46,9 @@ class CpQueue {
   Time next_wake() const;
   Waiters& waiters() { return waiters_; }
   // Only an idle queue may be destroyed before its StoreCalls.
-  bool is_idle() const { return !is_resting_ && open_.empty() && waiting_.empty() && waiters_.is_idle(); }
+  bool is_idle() const {
+    return !is_resting_ && open_.empty() && waiting_.empty() && waiters_.is_idle() && holds_.is_idle();
+  }
   void check_invariants() const;
 
  private:
@@ -48,15 +56,18 @@ class CpQueue {
   std::vector<Job> take_plain_group();
   void begin(std::vector<Job> jobs);
   bool must_yield();
-  void read(Group& group);
-  void on_read(Group& group, const Response& response);
+  Time free_at(std::uint64_t ticket) const;
+  Request request_for(const Bytes& key, const Group& group) const;
+  void send(Request request, Time deadline, StoreCalls::Done done);
+  bool may_be_of_one_key(const Response& refusal) const;
   void run(Group& group);
   void commit(Group& group, Operands txn);
-  void on_txn(Group& group, const Response& response);
+  void on_txn(Group& group, OpId* op, const Response& response);
   void defer(std::vector<Job>& jobs, std::size_t kept);
   // These destroy the group.
   void on_conflict(Group& group);
   void on_refusal(Group& group, const Response& response);
+  void hold(Group& group, const Reply& refusal);
   void finish(Group& group, Revision revision);
   void finish_with(Group& group, const Reply& reply);
   void put_back(Group& group, const Reply& to_the_late);
@@ -65,11 +76,20 @@ class CpQueue {
   void end_turn();
   void rest_if_due();
 
+  // cp_queue_reads.cc
+  void read_with_locks(Group& group);
+  void read(Group& group);
+  Request read_of(const Snapshot::Part& part, const Group& group) const;
+  void on_reads(Group& group);
+
   const Options options_;
   StoreCalls& store_;
   Shared& shared_;
+  const std::shared_ptr<const topology::Keyspace> keyspace_;  // only its partitions' ids are current
   Waiters waiters_;
+  Holds holds_{*keyspace_, store_};
   std::deque<Job> waiting_;
+  std::size_t ready_ = 0;                  // the first jobs of waiting_ that are not held; valid while none is open
   std::list<Group> open_;                  // under way, oldest first
   std::set<std::uint64_t> open_sessions_;  // of their jobs
   bool may_overlap_ = false;               // they are plain, and none has failed
@@ -80,7 +100,9 @@ class CpQueue {
   std::vector<Bytes> likely_keys_;  // those of the last run, if it has to be repeated
   int conflicts_ = 0;               // in a row
   std::uint64_t ticket_ = 0;        // see Claims; 0: none
-  OpId op_;  // of the last txn; zero before the first one, and after its dedup window has expired
+  std::set<PartitionId> claimed_;
+  // Of the last txn with this home; zero before the first one, and after its window has expired.
+  std::map<PartitionId, OpId> ops_;
   // The latest run of txns with compares that had no pause between them.
   struct Streak {
     Time began{};

@@ -38,7 +38,9 @@ void Draft::load(const Item& item, Entry& entry) {
   if (!has_rows) return;
   entry.rows_of = item.key;
   entry.tree = {std::move(*head),
-                [this](std::uint64_t tree, const rows::Link& link) { return snapshot_.page(tree, link); }};
+                [this, partition = snapshot_.partition_of(item.key)](std::uint64_t tree, const rows::Link& link) {
+                  return snapshot_.page(partition, tree, link);
+                }};
 }
 
 Result<const Bytes*> Draft::string(const Bytes& key) {

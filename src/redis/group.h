@@ -13,10 +13,12 @@ struct Group {
   WallTime now{};
   std::size_t served_max = SIZE_MAX;
   bool is_bulk = false;        // see kv/bulk.h
-  std::uint64_t token = 0;     // of the first read
   std::size_t runs = 0;        // so far
   std::uint64_t sequence = 0;  // of its txn
   bool has_stalled = false;    // a read has taken long
+  bool has_read = false;       // without locks
+  std::size_t open_reads = 0;
+  std::vector<std::pair<PartitionId, Response>> answers{};  // until the last of those has ended
 
   std::vector<JobRun> results{};  // of the first jobs; the others must go into the next group
   Waiters::Served served{};

@@ -44,6 +44,13 @@ struct Job {
   std::size_t bytes = 0;
 
   std::string refusal{};  // the error with which an earlier run was stopped
+  // See Holds.
+  struct Hold {
+    Time next_trial{};
+    Time paused_until{};
+    bool runs_alone = false;
+    bool has_more_time = false;
+  } hold{};
 
   void add(Invocation invocation);
   void watch(std::map<Bytes, Revision> revisions);

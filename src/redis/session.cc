@@ -215,11 +215,16 @@ Result<bool> Session::begin_job(Job job) {
 
 Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keyspace& chosen) const {
   const PartitionId partition = topology::place(chosen, job.keys.front()).id;
-  for (const Bytes& key : job.keys) {
-    if (topology::place(chosen, key).id == partition) continue;
-    return fail(Code::invalid, fmt::format("CROSSSLOT the keys are in different partitions of {}; give them the same "
-                                           "{{tag}}, or use a keyspace with one partition",
-                                           chosen.name));
+  const bool spans = std::any_of(job.keys.begin() + 1, job.keys.end(),
+                                 [&](const Bytes& key) { return topology::place(chosen, key).id != partition; });
+  if (spans && (!job.scripts.empty() || job.blocks() || !shared_.has_bulk)) {
+    const char* rule = job.blocks()          ? "a blocking command works within one"
+                       : job.scripts.empty() ? "that needs the current release on all nodes"
+                       : job.is_exec         ? "a MULTI with a script works within one"
+                                             : "a script works within one";
+    return fail(Code::invalid, fmt::format("CROSSSLOT the keys are in different partitions of {}, but {}; give them "
+                                           "the same {{tag}}, or use a keyspace with one partition",
+                                           chosen.name, rule));
   }
   const bool needs_log = job.writes || job.reads_ttl || job.blocks();
   if (needs_log && !shared_.older_members.empty())
@@ -234,9 +239,10 @@ Result<CpQueue::Options> Session::queue_for(const Job& job, const topology::Keys
       !replies_.empty() && queue_ && queue_->takes_writes && job.keys.size() <= limits::txn_operations_max;
   const bool takes_writes = needs_log || follows_writes;
   // After WATCH, a stale read would let EXEC overwrite a value that the client has never seen.
-  const bool may_be_stale = !takes_writes && !job.is_exec && transaction_.watched.empty();
+  const bool may_be_stale = !spans && !takes_writes && !job.is_exec && transaction_.watched.empty();
   return CpQueue::Options{.keyspace = chosen.name,
-                          .partition = partition,
+                          .partition = spans ? chosen.partitions.front().id : partition,
+                          .spans = spans,
                           .level = settings_.level_in(Mode::cp),
                           .takes_writes = takes_writes,
                           .max_staleness = may_be_stale ? settings_.max_staleness : Duration()};

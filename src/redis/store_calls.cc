@@ -17,7 +17,7 @@ constexpr Duration attempt_max = milliseconds(1200);
 
 Nature nature_of(const Request& request) {
   if (request.op) return Nature::deduplicated;
-  // The only txn without an operation id is that which reads times to live.
+  // A txn without an operation id changes nothing.
   return is_write(request.verb) && request.verb != Verb::txn ? Nature::plain : Nature::read;
 }
 
@@ -28,8 +28,9 @@ bool is_worth_repeating(Nature nature, const Response& response) {
 
 }  // namespace
 
-void StoreCalls::send(Request request, Time deadline, Done done) {
-  attempt({.request = std::move(request), .deadline = deadline, .done = std::move(done)});
+void StoreCalls::send(Request request, Time deadline, Done done, GivesUp gives_up) {
+  attempt(
+      {.request = std::move(request), .deadline = deadline, .done = std::move(done), .gives_up = std::move(gives_up)});
 }
 
 void StoreCalls::attempt(Open open) {
@@ -65,7 +66,8 @@ void StoreCalls::on_response(Response response) {
   open.is_in_doubt = nature != Nature::read && (open.is_in_doubt || response.outcome == Outcome::unknown);
   open.pause = std::clamp(open.pause * 2, pause_min, pause_max);
   const Time again = now_.steady + open.pause;
-  if (is_worth_repeating(nature, response) && again + pause_max < open.deadline)
+  const bool gives_up = !open.is_in_doubt && open.gives_up && open.gives_up(response);
+  if (!gives_up && is_worth_repeating(nature, response) && again + pause_max < open.deadline)
     return call_at(again, [this, waiting = std::move(open)]() mutable { attempt(std::move(waiting)); });
   response.outcome = open.is_in_doubt ? Outcome::unknown : Outcome::not_done;
   open.done(std::move(response));

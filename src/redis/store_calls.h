@@ -17,10 +17,12 @@ namespace rift::redis {
 class StoreCalls {
  public:
   using Done = std::function<void(Response)>;
+  // Sees each refusal before a repetition, while no attempt is in doubt. True ends the call.
+  using GivesUp = std::function<bool(const Response&)>;
 
   // Calls `done` once, never within this call. Its outcome is unknown if any attempt may have taken
   // effect, and not_done for every read that failed.
-  void send(Request request, Time deadline, Done done);
+  void send(Request request, Time deadline, Done done, GivesUp gives_up = {});
   // Calls `each` for every answer, until it returns false or the answer is the last.
   void watch(Request request, std::function<bool(const Response&)> each);
   void call_at(Time at, Task task) { timers_.emplace(at, std::move(task)); }
@@ -39,6 +41,7 @@ class StoreCalls {
     Request request;
     Time deadline;
     Done done;
+    GivesUp gives_up;
     Duration pause{};
     bool is_in_doubt = false;  // an earlier attempt may have taken effect
   };

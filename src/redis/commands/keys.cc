@@ -26,13 +26,30 @@ Result<Reply> exists(const Call& call) {
 
 Result<Reply> type_of(const Call& call) { return Reply::status(type_name(call.draft.at(call.key()).type)); }
 
+Result<void> copy_to(const Bytes& target, const Call& call) {
+  const Draft::Entry& source = call.draft.at(call.key());
+  // The rows count like those of a list. A long name ends in a digest, which a packed copy lacks.
+  const auto row_bytes = [](const Row& row) { return std::min(row.name.size(), limits::kibi) + row.value.size(); };
+  const Elements elements(call.draft, call.key(), source.type);
+  auto all = TRY(SizeCheck::of_stored(call, target, Type::list).read(elements, {0, elements.size()}, row_bytes));
+  call.draft.put(target, Draft::Content{.type = source.type, .text = source.text}, source.ttl);
+  Elements(call.draft, target, source.type).replace({}, std::move(all));
+  return {};
+}
+
 Result<Reply> rename_key(const Call& call) {
   const bool if_absent = is_word(call.words[0], "renamenx");
   Draft::Entry& source = call.draft.at(call.key());
   if (!source.exists()) return error("no such key");
   if (if_absent && call.draft.at(call.words[2]).exists()) return Reply::integer(0);
   if (call.key() == call.words[2]) return Reply::ok();
-  call.draft.put(call.words[2], std::exchange(static_cast<Draft::Content&>(source), {}), source.ttl);
+  const Snapshot& snapshot = call.draft.snapshot();
+  // Stored rows cannot leave their partition.
+  if (!source.rows_of.empty() && snapshot.partition_of(source.rows_of) != snapshot.partition_of(call.words[2])) {
+    TRY(copy_to(call.words[2], call));
+  } else {
+    call.draft.put(call.words[2], std::exchange(static_cast<Draft::Content&>(source), {}), source.ttl);
+  }
   call.draft.put(call.key(), Draft::Content(), Duration());
   return if_absent ? Reply::integer(1) : Reply::ok();
 }
@@ -46,12 +63,7 @@ Result<Reply> copy_key(const Call& call) {
   if (call.key() == target) return error("source and destination objects are the same");
   const Draft::Entry& source = call.draft.at(call.key());
   if (!source.exists() || (call.words.size() == 3 && call.draft.at(target).exists())) return Reply::integer(0);
-  // The rows count like those of a list. A long name ends in a digest, which a packed copy lacks.
-  const auto row_bytes = [](const Row& row) { return std::min(row.name.size(), limits::kibi) + row.value.size(); };
-  const Elements elements(call.draft, call.key(), source.type);
-  auto all = TRY(SizeCheck::of_stored(call, target, Type::list).read(elements, {0, elements.size()}, row_bytes));
-  call.draft.put(target, Draft::Content{.type = source.type, .text = source.text}, source.ttl);
-  Elements(call.draft, target, source.type).replace({}, std::move(all));
+  TRY(copy_to(target, call));
   return Reply::integer(1);
 }
 
