@@ -66,7 +66,6 @@ void Node::begin() {
 }
 
 void Node::stop(Task done) {
-  stopping_ = true;
   router_.stop();
   loop_.run([this](Turn& turn) {
     loop_.for_each(turn, [](Replica& replica, Turn& round) { prepare_stop(replica.status().mode, replica, round); });

@@ -207,7 +207,6 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   std::optional<std::string> why_claimed() const;
   const std::vector<std::uint64_t> starts_;  // numbers of the starts from this disk, this one first
   bool ready_ = false;
-  bool stopping_ = false;
   // In this order: each part may hold references to the ones before it.
   ShardLoop loop_;
   MapFollower map_;

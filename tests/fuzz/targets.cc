@@ -44,6 +44,7 @@
 #include "wire/keys.h"
 #include "wire/node_messages.h"
 #include "wire/records.h"
+#include "wire/two_phase.h"
 
 namespace rift::fuzz {
 namespace {
@@ -96,6 +97,9 @@ bool records(ByteView given) {
               both_ways(decode_hard_state),
               both_ways(decode_cp_value),
               both_ways(decode_dedup_row),
+              both_ways(decode_txn_message),
+              both_ways(decode_txn_reply),
+              both_ways(decode_txn_record),
               both_ways(decode_applied),
               both_ways(decode_envelope),
               both_ways(decode_state),

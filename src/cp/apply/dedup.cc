@@ -23,7 +23,7 @@ constexpr Duration used_step = std::chrono::seconds(1);
 Duration stepped(Duration log_time) { return log_time - log_time % used_step; }
 
 // The bytes that an outcome adds to its row: the values read, and the key at which a range
-// continues.
+// continues. The read tokens of a transaction count like that key.
 std::size_t value_bytes(const wire::DedupOutcome& outcome) {
   std::size_t bytes = outcome.seen.size();
   if (!outcome.results) return bytes;

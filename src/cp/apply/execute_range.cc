@@ -16,10 +16,6 @@ constexpr std::size_t range_page_bytes_max = limits::mebi;
 // The events of one revision go into one history record, which must not exceed a log entry.
 static_assert(deleted_key_bytes_max + limits::batch_ops_max * history_event_overhead_bytes < limits::entry_bytes_max);
 
-// A key that a transaction has locked expires this much later, so that it holds up no other key.
-// Replicas must agree on it too.
-constexpr Duration locked_expiry_delay = std::chrono::milliseconds(100);
-
 struct Victim {
   Bytes key;
   wire::CpValue value;
@@ -110,13 +106,16 @@ Result<Applied> execute_expire(State& state, Turn& turn) {
       ++rows;
       key_bytes += due.user_key.size();
       const auto old = TRY(state.read(due.user_key, turn));
-      if (!is_live(old) || old->expiry != due.at)
+      const Duration postponed(wire::decode_u64(row.value).value_or(0));
+      if (postponed != Duration::zero()) {
+        state.erase_expiry_row(due.at, due.user_key, turn);
+        if (!is_live(old) || old->expiry != postponed) continue;  // the key was written meanwhile
+      } else if (!is_live(old) || old->expiry != due.at) {
         return fail(Code::corruption, "corrupt TTL index: an entry does not match the expiry time of its key");
+      }
       if (state.txns().has_locks() && state.txns().blocker(access_of(Verb::del, Bytes(due.user_key), {})) != nullptr) {
         MARK(turn.recorder(), "cp.expiry_waits_for_txn");
-        wire::CpValue later = *old;
-        later.expiry = state.expiry_after(locked_expiry_delay);
-        state.replace_expiry(Bytes(due.user_key), *old, later, turn);
+        state.postpone_expiry(due.user_key, old->expiry, turn);
         continue;
       }
       if (result.version.modify_revision == Revision()) result.version.modify_revision = state.spend();

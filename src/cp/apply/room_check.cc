@@ -13,16 +13,6 @@ std::uint64_t room_left_in_batch(const Turn& turn) {
   return room - std::min<std::uint64_t>(room, turn.unstored_bytes());
 }
 
-// What a command writes. A prepare writes only its own bytes; its commit writes the steps.
-const Operands* operands_to_write(const wire::Command& command, const Core& core) {
-  if (command.verb != Verb::two_phase) return command.operands ? &*command.operands : nullptr;
-  if (command.operands) return nullptr;
-  const auto message = wire::decode_txn_message(command.value);
-  const bool commits = message && message->branch == wire::TxnBranch::then_steps;
-  const OpenTxn* intent = commits ? core.applier.txns().intent(message->id) : nullptr;
-  return intent != nullptr ? &intent->record.part : nullptr;
-}
-
 }  // namespace
 
 bool RoomCheck::admits(const raft::Entry& entry, std::span<const wire::Command> commands, const Core& core,
@@ -32,7 +22,10 @@ bool RoomCheck::admits(const raft::Entry& entry, std::span<const wire::Command> 
   index_ = entry.index;
   bytes_ = 0;
   for (const wire::Command& command : commands) {
-    if (const Operands* operands = operands_to_write(command, core)) bytes_ += size.of(command.key, *operands);
+    const Operands* operands = command.operands ? &*command.operands : nullptr;
+    // A prepare writes only its own bytes.
+    if (command.verb == Verb::two_phase) operands = core.applier.txns().bulk_committed_by(command.value);
+    if (operands != nullptr) bytes_ += size.of(command.key, *operands);
   }
   if (bytes_ > env::batch_room(turn.space())) {
     LOG_WARN(turn.log(), "cp.apply_without_room",

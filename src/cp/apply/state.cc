@@ -10,6 +10,7 @@
 namespace rift::cp {
 namespace {
 
+// The same as wire::encode_u64(0).
 const Bytes& expiry_row() {
   static const Bytes row(std::string(1, static_cast<char>(wire::record_format)));
   return row;
@@ -77,10 +78,21 @@ void State::write_record(const Bytes& key, const wire::CpValue& now, Turn& turn)
 void State::index_expiry(const Bytes& key, Duration old, Duration now, Turn& turn) {
   if (old == now) return;
   if (old != Duration::zero()) erase_expiry_row(old, key, turn);
-  if (now == Duration::zero()) return;
-  std::string row = wire::cp_expiry_key(space_.partition, space_.generation, now, key);
-  turn.put(env::Table::state_cp, row, expiry_row());
-  earliest_expiry_ = std::min(earliest_expiry_, now);
+  if (now != Duration::zero()) put_expiry_row(now, key, expiry_row(), turn);
+}
+
+void State::postpone_expiry(ByteView key, Duration expiry, Turn& turn) {
+  constexpr Duration delay = std::chrono::milliseconds(100);  // all releases must agree on it
+  const auto due = static_cast<std::uint64_t>(expiry.count());
+  erase_expiry_row(expiry, key, turn);
+  put_expiry_row(expiry_after(delay), key, wire::encode_u64(due), turn);
+  mix(xxh3_64(key), due, 10);
+}
+
+void State::put_expiry_row(Duration at, ByteView key, Bytes value, Turn& turn) {
+  std::string row = wire::cp_expiry_key(space_.partition, space_.generation, at, key);
+  turn.put(env::Table::state_cp, row, std::move(value));
+  earliest_expiry_ = std::min(earliest_expiry_, at);
   cleared_ = std::min(cleared_, row);
   first_expiry_ = std::min(first_expiry_, std::move(row));
 }

@@ -59,6 +59,9 @@ class State {
   // Replaces the record by one that differs in its expiry, without an event in the history: keeping
   // a lock alive is no change.
   void replace_expiry(const Bytes& key, const wire::CpValue& old, const wire::CpValue& now, Turn& turn);
+  // Moves the index row of an expired key that a transaction has locked, so that it holds up no
+  // other key. The record stays as it is. So the new row names `expiry`, and may outlive the key.
+  void postpone_expiry(ByteView key, Duration expiry, Turn& turn);
   // The log time at which a key written now with this time to live expires; zero: never.
   Duration expiry_after(Duration ttl) const;
 
@@ -96,6 +99,7 @@ class State {
   void discard(const rows::Garbage& garbage, Turn& turn);
   void write_record(const Bytes& key, const wire::CpValue& now, Turn& turn);
   void index_expiry(const Bytes& key, Duration old, Duration now, Turn& turn);
+  void put_expiry_row(Duration at, ByteView key, Bytes value, Turn& turn);
   void clear_passed_expiries(Turn& turn);
   void write_history(std::span<const wire::HistoryEvent> events, Turn& turn);
   Result<void> sweep_record(const wire::HistoryRecord& record, Turn& turn);

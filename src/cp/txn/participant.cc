@@ -33,6 +33,16 @@ void fill_home_revision(wire::DedupOutcome& outcome, Revision revision) {
   for (TxnPart& part : outcome.results->parts) fill(part.revision);
 }
 
+// Transactions that overlap would otherwise keep a key from expiring for ever.
+Result<bool> has_overdue_key(const Access& access, const State& state, Turn& turn) {
+  const Duration overdue = state.applied().log_time - std::chrono::seconds(1);
+  for (const Access::Key& used : access.keys) {
+    const auto value = TRY(state.read(used.key, turn));
+    if (is_live(value) && value->expiry != Duration::zero() && value->expiry < overdue) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<Applied> Participant::apply(const wire::Command& command) {
@@ -62,7 +72,10 @@ Result<Applied> Participant::prepare(const TxnMessage& message, const Boxed<Oper
   if (!part || state_.txns().find(message.id) != nullptr)
     return refused(Code::overloaded, Outcome::not_done, "the transaction took too long, and was aborted");
   if (auto earlier = TRY(dedup_.earlier_answer())) return std::move(*earlier);
-  if (state_.txns().blocker(access_of(*part)) != nullptr) return refused_for_intent(turn_);
+  const Access access = access_of(*part);
+  if (state_.txns().blocker(access) != nullptr) return refused_for_intent(turn_);
+  if (TRY(has_overdue_key(access, state_, turn_)))
+    return refused(Code::overloaded, Outcome::not_done, "a key has expired, and has yet to be deleted");
   if (state_.txns().is_full())
     return refused(Code::overloaded, Outcome::not_done, "too many transactions are open in the partition");
   const TxnRecord intent{.id = message.id,

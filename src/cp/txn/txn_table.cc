@@ -45,6 +45,12 @@ const OpenTxn* TxnTable::intent(const wire::TxnId& id) const {
   return txn != nullptr && txn->is_intent() ? txn : nullptr;
 }
 
+const Operands* TxnTable::bulk_committed_by(ByteView message) const {
+  const auto decoded = wire::decode_txn_message(message);
+  const OpenTxn* txn = decoded && decoded->branch == wire::TxnBranch::then_steps ? intent(decoded->id) : nullptr;
+  return txn != nullptr && txn->record.part.is_bulk ? &txn->record.part : nullptr;
+}
+
 const OpenTxn* TxnTable::blocker(const Access& access) const {
   const auto holder = locks_.conflict(access);
   return holder ? &open_.at(holder->id) : nullptr;

@@ -36,6 +36,8 @@ class TxnTable {
   const std::map<wire::TxnId, OpenTxn>& open() const { return open_; }
   const OpenTxn* find(const wire::TxnId& id) const;
   const OpenTxn* intent(const wire::TxnId& id) const;
+  // The bulk txn that this encoded message would write, or null.
+  const Operands* bulk_committed_by(ByteView message) const;
   bool has_locks() const { return locks_.size() > 0; }
   // The oldest intent whose locks exclude `access`, or null.
   const OpenTxn* blocker(const Access& access) const;

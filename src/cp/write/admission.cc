@@ -29,7 +29,7 @@ bool only_shrinks(const Step& step, Space space, Turn& turn) {
 
 // True for writes that free space or clear up an earlier outcome.
 bool is_admitted_under_pressure(const Request& request, Space space, Turn& turn) {
-  // Only a prepare has operands. What follows it must not be refused, or keys would stay locked.
+  // Only a prepare has operands. The messages after it unlock keys.
   if (request.verb == Verb::two_phase && !request.operands) return true;
   if (request.verb != Verb::txn && request.verb != Verb::two_phase) {
     return request.verb == Verb::del || request.verb == Verb::del_range || request.verb == Verb::unlock ||
@@ -95,13 +95,17 @@ std::optional<Response> Writes::refuse_under_pressure(const Request& request, Tu
 // Every member counts, not only a quorum: a replica that cannot apply a write cannot apply the
 // deletes behind it either. On a full disk, the free space may fall before the write is applied.
 std::optional<Response> Writes::refuse_too_wide(const Request& request, Turn& turn) const {
-  if (!request.operands) return std::nullopt;
+  const Operands* operands = request.operands ? &*request.operands : nullptr;
+  // A disk may have filled since the prepare. Recovery sends a refused commit again.
+  if (request.verb == Verb::two_phase && operands == nullptr)
+    operands = core_.applier.txns().bulk_committed_by(request.value);
+  if (operands == nullptr) return std::nullopt;
   const auto full = turn.pressure() == env::Pressure::disk_full ? core_.options.self : member_with_full_disk(core_);
   // The write's log entry takes space first.
   const std::uint64_t room =
       full ? env::batch_room_min
            : std::max(env::batch_room(turn.space()) - limits::entry_bytes_max, env::batch_room_min);
-  const std::uint64_t bytes = WriteSize(core_.space, room, turn).of(request.key, *request.operands);
+  const std::uint64_t bytes = WriteSize(core_.space, room, turn).of(request.key, *operands);
   if (bytes <= room) return std::nullopt;
   return core_.refusal(request.id, Code::disk_full,
                        fmt::format("the disk of {} is too full for a write that changes {} MiB of stored data",

@@ -68,7 +68,7 @@ void Node::map_age(Done<Duration> done) { done(map_.age()); }
 void Node::status(Done<NodeStatus> done) {
   const bool is_gone = map_.catalog() && is_leaving_or_gone(*map_.catalog(), options_.self);
   NodeStatus status{.identity = identity_,
-                    .ready = ready_ && map_.catalog() != nullptr && !stopping_ && !is_gone,
+                    .ready = ready_ && map_.catalog() != nullptr && !router_.is_stopping() && !is_gone,
                     .not_ready_because = {},
                     .epoch = map_.durable_epoch(),
                     .reachable = map_.view() ? map_.view()->reachable : std::vector<NodeId>(),
@@ -84,7 +84,7 @@ void Node::status(Done<NodeStatus> done) {
         "this node is leaving the cluster or was removed: stop it once `rift members list` no longer shows {}",
         to_string(options_.self));
   }
-  if (stopping_) status.not_ready_because = "stopping";
+  if (router_.is_stopping()) status.not_ready_because = "stopping";
   if (options_.tests_disk) add_sync(disk_probe_.report(), status);
   status.links = liveness_.links(loop_.now().steady);
   for (ReplicaStatus& replica : replicas_.not_running()) status.replicas.push_back(std::move(replica));

@@ -136,7 +136,7 @@ void Node::on_moved_member(env::ConnectionId connection, NodeId from, const topo
   const auto moved = topology::move_member(*map_.catalog(), member);
   if (!moved || moved->epoch == map_.catalog()->epoch || !peers_.note_address(connection, member.peer_address)) return;
   follow_members();
-  if (stopping_ || !under_way_.moved_members.insert(from).second) return;
+  if (router_.is_stopping() || !under_way_.moved_members.insert(from).second) return;
   MARK(env_.recorder, "node.member_moved");
   change_catalog([member](const topology::Catalog& catalog) { return topology::move_member(catalog, member); },
                  [this, member](const Result<topology::Catalog>& changed) {
@@ -183,7 +183,7 @@ void Node::transfer(PartitionId partition, NodeId to, Done<void> done) {
 // node's disk too: if the map gets another one for the node meanwhile, the node stays evicted,
 // because the group has not reported about that disk.
 void Node::clear_finished_evictions() {
-  if (!map_.catalog() || stopping_) return;
+  if (!map_.catalog() || router_.is_stopping()) return;
   std::vector<topology::Departure> departures;
   for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
     for (const topology::Partition& partition : keyspace.partitions) {
@@ -206,7 +206,7 @@ void Node::clear_finished_evictions() {
 // Ends the moves of ap partitions whose next owners all have the data, many in one change of the
 // map. If that fails, the next ping tries again.
 void Node::finish_moves() {
-  if (!map_.catalog() || stopping_ || under_way_.finishes_moves) return;
+  if (!map_.catalog() || router_.is_stopping() || under_way_.finishes_moves) return;
   std::vector<topology::Arrival> arrivals;
   bool has_queue = false;
   for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {

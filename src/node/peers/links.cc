@@ -131,7 +131,7 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
 }
 
 void Node::publish(const Bytes& channel, const Bytes& message, NodeId to) {
-  if (!map_.catalog() || stopping_) return;
+  if (!map_.catalog() || router_.is_stopping()) return;
   const Bytes encoded = wire::encode_message(wire::Publication{.channel = channel, .message = message});
   const std::vector<NodeId> older = peers_.lacking(wire::Feature::redis, *map_.catalog());
   for (const auto& [node, member] : map_.catalog()->members) {
@@ -176,7 +176,7 @@ void Node::ping() {
   remove_released_replicas();
   clear_finished_evictions();
   finish_moves();
-  if (!stopping_) transactions_.tick();
+  if (!router_.is_stopping()) transactions_.tick();
   pull_map();
   loop_.schedule_round();
   loop_.call_at(liveness_.next_ping(), [this] { ping(); });

@@ -23,6 +23,7 @@ class Router {
   // Requests are refused before start() and after stop().
   void start() { has_started_ = true; }
   void stop() { is_stopping_ = true; }
+  bool is_stopping() const { return is_stopping_; }
   void set_demanded(std::uint32_t protocol) { demanded_ = protocol; }  // see Peers::demands()
   // It takes each opened txn that needs two phases, and must answer it through on_reply().
   using Coordinate = std::function<void(Request, const topology::Keyspace&)>;

@@ -32,7 +32,7 @@ void Coordinator::pass_on(Refusal refusal) {
   const bool is_silent = response.outcome != Outcome::not_done;
   refuse(code_for_client(response.code),
          fmt::format("the transaction was aborted because of {}: {}", txn_.parts()[refusal.part].name,
-                     is_silent ? "it did not vote, and may have no quorum" : response.why),
+                     is_silent ? "it did not vote in time" : response.why),
          is_silent ? "retry" : response.hint);
 }
 

@@ -325,6 +325,9 @@ TEST(PeersOfANode, AllowBulkRequestsOnceAllAreKnownToBeUpgraded) {
   EXPECT_FALSE(hear(first, 2, 1, 7)) << "n3 is unheard";
   EXPECT_FALSE(hear(first, 3, 1, 6));
   EXPECT_TRUE(hear(first, 3, 1, 7));
+  EXPECT_FALSE(hear(first, 2, 1, 9));
+  EXPECT_TRUE(hear(first, 3, 1, 9));
+  EXPECT_TRUE(first.peers.demands(wire::Feature::two_phase));
   PeersFixture second;
   EXPECT_TRUE(hear(second, 2, 7, 7)) << "n2 has heard n3";
 }

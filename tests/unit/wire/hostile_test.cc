@@ -190,7 +190,7 @@ TEST(HostileMessages, EnumerationsHaveTheirRange) {
   };
   EXPECT_TRUE(with_level(6).has_value());
   expect_corruption(with_level(7), "level");
-  for (const unsigned verb : {0U, 17U, 31U, 34U, 255U}) {
+  for (const unsigned verb : {0U, 17U, 31U, 35U, 255U}) {
     Request request = samples::request();
     request.verb = static_cast<Verb>(verb);
     expect_corruption(decode_message(encode_message(Forward{request})), "verb");

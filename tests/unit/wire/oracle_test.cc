@@ -40,7 +40,7 @@ std::vector<Sample> all_samples() {
     all.push_back({name, encode_message(message), 0, "PeerMessage", false});
   for (const auto& record : samples::records()) {
     const bool crc = record.name == "LogRecord" || record.name == "Envelope" || record.name == "LedgerRecord" ||
-                     record.name == "LeafRecord" || record.name == "HorizonRecord";
+                     record.name == "LeafRecord" || record.name == "HorizonRecord" || record.name == "TxnRecord";
     all.push_back({record.name, record.bytes, 1, record.name, crc});
   }
   return all;

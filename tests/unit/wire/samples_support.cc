@@ -1,4 +1,5 @@
 #include "samples.h"
+#include "wire/two_phase.h"
 
 #include <fmt/format.h>
 
@@ -404,6 +405,42 @@ std::vector<Record> records() {
       of("Envelope", encode(envelope()), decode_envelope),
       of("HintRecord", encode(HintRecord{.first_hlc = 1, .last_hlc = 2, .dot = envelope().stamp.dot}), decode_hint),
       of("LedgerRecord", encode(ledger_record()), decode_ledger),
+      of("TxnMessage",
+         encode(TxnMessage{TxnPhase::decide,
+                           {1, 2},
+                           PartitionId(3),
+                           Duration(4),
+                           true,
+                           TxnBranch::else_steps,
+                           {{PartitionId(5), LogIndex(6), "key"}},
+                           DedupOutcome{.sequence = 7,
+                                        .revision = {},
+                                        .seen = {},
+                                        .results = Results{.parts = {{PartitionId(5), LogIndex(6), Revision(8)}}}},
+                           {{9, 10}},
+                           11}),
+         decode_txn_message),
+      of("TxnReply",
+         encode(TxnReply{LogIndex(1),
+                         true,
+                         TxnTrial{Code::invalid, "why", 2, {{.key = "key"}}},
+                         TxnTrial(),
+                         true,
+                         TxnBranch::then_steps,
+                         {{PartitionId(3), LogIndex(4), "key"}},
+                         Revision(5)}),
+         decode_txn_reply),
+      of("TxnRecord",
+         encode(TxnRecord{TxnRecord::Kind::decision,
+                          {1, 2},
+                          PartitionId(3),
+                          LogIndex(4),
+                          Duration(5),
+                          {.then_steps = {{.key = "key"}}},
+                          TxnBranch::then_steps,
+                          {{PartitionId(6), LogIndex(7), "key"}},
+                          Revision(8)}),
+         decode_txn_record),
   };
 }
 
