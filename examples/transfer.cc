@@ -37,11 +37,11 @@ int main() {
   large.put("ann", "100").or_throw();
 
   lab::split();
-  std::cout << "majority side, 80 to the baker: " << transfer(large, "ann", "baker", 80) << '\n';
+  std::cout << "majority side, 80 to the barber: " << transfer(large, "ann", "barber", 80) << '\n';
   std::cout << "minority side, 80 to the tailor: " << transfer(small, "ann", "tailor", 80) << '\n';
 
   lab::heal();
   accounts.converge();
   std::cout << "80 to the tailor: " << transfer(large, "ann", "tailor", 80) << '\n';
-  audit(large, {"ann", "baker", "tailor"});
+  audit(large, {"ann", "barber", "tailor"});
 }

@@ -42,10 +42,10 @@ small, large = accounts.small_side(), accounts.large_side()
 large.put("ann", "100")
 
 lab.split()
-print("majority side, 80 to the baker:", transfer(large, "ann", "baker", 80))
+print("majority side, 80 to the barber:", transfer(large, "ann", "barber", 80))
 print("minority side, 80 to the tailor:", transfer(small, "ann", "tailor", 80))
 
 lab.heal()
 accounts.converge()
 print("80 to the tailor:", transfer(large, "ann", "tailor", 80))
-audit(large, "ann", "baker", "tailor")
+audit(large, "ann", "barber", "tailor")

@@ -172,7 +172,7 @@ class Client {
   std::unique_ptr<WatchHandle> watch(caller::WatchRange range, WatchCallbacks callbacks);
   // Asks for the outcome of `op`, a write to `key` that ended unknown. If the answer is not done,
   // the write can never take effect later. If no node could tell, the answer is unknown, and its
-  // code says why.
+  // code says why. For a txn, pass its first key; compares come before steps.
   Answer resolve(const std::string& keyspace, ByteView key, const OpId& op, const CallOptions& options = {});
 
   // Starts an operation; may be called from any thread and from callbacks. `done` is called exactly

@@ -20,9 +20,9 @@ def guide(language: str, index: int = 0, page: str = "clients") -> str:
 
 
 @contextlib.contextmanager
-def running(nodes: int) -> Iterator[Cluster]:
+def running(nodes: int, partitions: int = 1) -> Iterator[Cluster]:
     with cluster_up(f"--nodes {nodes}") as cluster:
-        cluster.rift("keyspace create bank --mode cp")
+        cluster.rift(f"keyspace create bank --mode cp --partitions {partitions}")
         yield cluster
 
 

@@ -9,9 +9,13 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from typing import Iterator
+
+import pytest
 
 import riftkv
 from clusters import BUILD, PATIENCE, TOP, Cluster, run
+from conftest import running
 
 FAULTS = {
     "killed": (["cluster kill n1"], "cluster restart n1"),
@@ -19,6 +23,13 @@ FAULTS = {
     "cut": (["net cut n1 / n2,n3"], "net heal"),
     "rolling": (["cluster restart n1", "cluster restart n2", "cluster restart n3"], "net heal"),
 }
+
+
+@pytest.fixture
+def fresh() -> Iterator[Cluster]:
+    """Half of the transactions span both partitions."""
+    with running(3, partitions=2) as cluster:
+        yield cluster
 
 
 def await_service(logs: list[Path]) -> None:

@@ -230,7 +230,7 @@ class Caller:
                           "unacknowledged write took effect", advice + ", or use a cp keyspace")
         has_id = keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
         lane = self._take_lane(operation) if has_id and not operation.request_id else None
-        demanded = self._read_own.demand(keyspace, operation) if self._read_own else None
+        mark = self._read_own.demand(keyspace, operation) if self._read_own else 0
         with self._history.follow(operation) as record:
             reply = await _Attempts(self, keyspace, operation, retry or self.retry).run(until)
             if sure and reply.outcome == kv.OUTCOME_UNKNOWN:
@@ -246,7 +246,7 @@ class Caller:
 
         def finish(last: kv.Reply) -> T:
             if self._read_own:
-                self._read_own.note(keyspace, operation, last, demanded)
+                self._read_own.note(keyspace, operation, last, mark)
             try:
                 return make(last)
             except Unknown as unknown:
