@@ -194,12 +194,13 @@ void CpQueue::run(Group& group) {
   defer(group.jobs, std::max<std::size_t>(group.results.size(), 1));
   if (!has_ended && !has_misses) return run(group);
   if (has_misses) {
-    if (!group.has_read && !group.snapshot.items().empty()) return on_conflict(group);  // the locks are gone
+    // Nothing can be added to a read whose locks are gone.
+    if (!group.has_read && !group.snapshot.items().empty()) return on_conflict(group);
     if (group.is_bulk) likely_keys_.clear();
     for (const auto& [key, entry] : draft.entries()) likely_keys_.push_back(key);
     return group.is_bulk ? read(group) : on_conflict(group);
   }
-  // The partitions were read at different moments. Only a txn shows that their values belong together.
+  // The partitions were read at different moments. Only a txn shows that the values fit together.
   const bool needs_check = options_.spans && group.has_read && uses_several_partitions(draft);
   if (!needs_check && std::ranges::none_of(draft.entries(), [](const auto& it) { return it.second.is_changed; }))
     return finish(group, group.snapshot.revision().value_or(Revision()));
@@ -243,8 +244,8 @@ void CpQueue::on_txn(Group& group, OpId* op, const Response& response) {
 }
 
 void CpQueue::on_conflict(Group& group) {
-  // Far from the leader, or with two phases, a claim must outlast the next attempt. Few attempts fit
-  // into a command's time, so a slow one counts twice.
+  // Far from the leader, or with two phases, a claim must outlast the next attempt. Few attempts
+  // fit into a command's time, so a slow one counts twice.
   const bool may_be_slow = options_.spans || topology::has_regions(*shared_.catalog);
   const Duration attempt = may_be_slow ? store_.now().steady - group_began_ : Duration();
   if (group.is_bulk) conflicts_ += attempt > claim_per_conflict ? 2 : 1;

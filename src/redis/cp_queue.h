@@ -85,11 +85,11 @@ class CpQueue {
   const Options options_;
   StoreCalls& store_;
   Shared& shared_;
-  const std::shared_ptr<const topology::Keyspace> keyspace_;  // only its partitions' ids are current
+  const std::shared_ptr<const topology::Keyspace> keyspace_;  // only for placing keys
   Waiters waiters_;
   Holds holds_{*keyspace_, store_};
   std::deque<Job> waiting_;
-  std::size_t ready_ = 0;                  // the first jobs of waiting_ that are not held; valid while none is open
+  std::size_t ready_ = 0;                  // of waiting_, by the last Holds::sort()
   std::list<Group> open_;                  // under way, oldest first
   std::set<std::uint64_t> open_sessions_;  // of their jobs
   bool may_overlap_ = false;               // they are plain, and none has failed

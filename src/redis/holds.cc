@@ -10,7 +10,7 @@ namespace rift::redis {
 namespace {
 
 constexpr std::size_t trials_max = 2 * limits::batch_ops_max;
-// The node may just be overloaded, so a job that is refused again pauses instead of trying its keys.
+// The node may just be overloaded, so a job that is refused again only pauses.
 constexpr Duration trial_period = std::chrono::seconds(1);
 constexpr Duration hold_pause = std::chrono::milliseconds(50);
 // For a job that has waited only for an earlier one of its connection.

@@ -80,8 +80,9 @@ class Cluster(LocalCluster):
     def connect(self, node: str, keyspace: str = "cp") -> Connection:
         return Connection(self.ports[node], DB[keyspace])
 
-    def create(self, name: str, policy: str, db: int) -> None:
-        self.rift(f"keyspace create {name} --redis-db {db} --mode " + ("cp" if policy == "cp" else f"ap --merge {policy}"))
+    def create(self, name: str, policy: str, db: int, options: str = "") -> None:
+        mode = "cp" if policy == "cp" else f"ap --merge {policy}"
+        self.rift(f"keyspace create {name} --redis-db {db} --mode {mode} {options}")
         self.await_service(db)
 
     def await_service(self, db: int) -> None:

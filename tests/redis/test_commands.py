@@ -38,12 +38,11 @@ class Pair:
         self.ports = rift_port, redis_port
         self._runs = itertools.count()
 
-    def run(self, steps: list[Step], policy: str, protocol: int, findings: Findings) -> None:
+    def run(self, steps: list[Step], db: int, protocol: int, findings: Findings) -> None:
         """On new connections, and with keys that no earlier run has used."""
         prefix = f"{next(self._runs)}:"
         steps = [step._replace(words=[word.replace("@", prefix) for word in step.words]) for step in steps]
-        with Connection(self.ports[0], MIRRORS[policy], protocol) as rift, \
-                Connection(self.ports[1], MIRRORS[policy], protocol) as redis:
+        with Connection(self.ports[0], db, protocol) as rift, Connection(self.ports[1], db, protocol) as redis:
             compare(steps, rift, redis, findings)
 
     def command_names(self) -> list[str]:
@@ -63,7 +62,7 @@ def pair(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Iterator
 def findings(pair: Pair) -> dict[str, Findings]:
     found = {policy: Findings() for policy in MIRRORS}
     for policy, protocol, case in itertools.product(MIRRORS, (2, 3), CASES):
-        pair.run(case, policy, protocol, found[policy])
+        pair.run(case, MIRRORS[policy], protocol, found[policy])
     return found
 
 
@@ -82,15 +81,23 @@ def test_the_cases_are_equal_or_refused(findings: dict[str, Findings], policy: s
 def test_a_random_mix_is_equal_or_refused(pair: Pair, policy: str) -> None:
     found = Findings()
     for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8))):
-        pair.run(random_steps(seed, 500, policy == "cp"), policy, 2 + seed % 2, found)
+        pair.run(random_steps(seed, 500, policy == "cp"), MIRRORS[policy], 2 + seed % 2, found)
     check(found, policy)
+
+
+def test_a_random_mix_is_equal_across_cp_partitions(cluster: Cluster, pair: Pair) -> None:
+    cluster.create("mirror-wide", "cp", 15, "--partitions 3")
+    found = Findings()
+    for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8)) // 2):
+        pair.run([step for step in random_steps(seed, 500, True) if step.name != "EVAL"], 15, 2 + seed % 2, found)
+    check(found, "cp")
 
 
 def test_struct_is_equal_for_random_formats(pair: Pair) -> None:
     found = Findings()
     for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8))):
         rng = random.Random(seed)
-        pair.run([Step(["script", "load", STRUCT_CALLS]), *(struct_step(rng) for _ in range(100))], "cp", 2, found)
+        pair.run([Step(["script", "load", STRUCT_CALLS]), *(struct_step(rng) for _ in range(100))], MIRRORS["cp"], 2, found)
     check(found, "cp")
 
 

@@ -55,6 +55,8 @@ TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
                            "sim.collections_have_pages",
                            "sim.exec_won",
                            "sim.exec_lost",
+                           "sim.mget_saw_mset",
+                           "sim.multis_overlap",
                            "record_rotten"}) {
     EXPECT_TRUE(reached.contains(name)) << name << " was not reached in " << seeds << " seeds";
   }

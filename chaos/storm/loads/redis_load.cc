@@ -34,6 +34,7 @@ void RedisLoad::start(Time end) {
     if (now() >= end) return;
     act();
     if (random().chance(0.5)) collections_.act();
+    if (has_bulk_ && random().chance(0.2)) multis_.act();
     start(end);
   });
 }
@@ -136,7 +137,8 @@ void RedisLoad::scan(Time invoke, const Bytes& cursor, std::set<std::string> key
 void RedisLoad::race_with_watch() {
   SimRedisPort* port = any_port();
   if (port == nullptr) return;
-  const std::string tag = fmt::format("{{{}}}", ++names_);
+  // Without a hash tag, half of the races span both partitions.
+  const std::string tag = has_bulk_ ? fmt::format("w{}", ++names_) : fmt::format("{{{}}}", ++names_);
   const auto wins_with = [this, tag, winners = std::make_shared<int>(0)](const Lines& expected, const char* mark) {
     return [=, this](const Lines& reply) {
       if (reply != expected) return;
@@ -165,6 +167,7 @@ void RedisLoad::judge(std::vector<std::string>& failures) {
     failures.push_back("the Redis keyspace cannot be read at the end");
   if (!failures_.empty()) failures.push_back(failures_.front());
   collections_.judge(failures);
+  if (has_bulk_) multis_.judge(failures);
   judge_.judge({}, failures);
 }
 

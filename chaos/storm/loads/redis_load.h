@@ -7,6 +7,7 @@
 
 #include "chaos/storm/loads/collection_load.h"
 #include "chaos/storm/loads/element_judge.h"
+#include "chaos/storm/loads/redis_multi_load.h"
 #include "chaos/storm/loads/sim_redis_port.h"
 
 namespace rift::chaos::storm {
@@ -44,6 +45,7 @@ class RedisLoad {
   std::vector<NodeId> nodes_;                        // to which clients connect
   const bool has_bulk_ = random().chance(0.8);       // otherwise the ports act as during an upgrade
   CollectionLoad collections_{cluster_, std::bind_front(&RedisLoad::send, this)};
+  RedisMultiLoad multis_{cluster_, std::bind_front(&RedisLoad::send, this)};
   ElementJudge judge_;
   std::uint64_t names_ = 0;
   std::uint64_t increments_ = 0;

@@ -158,11 +158,6 @@ TEST_F(RedisOnCp, AChangeOfTheValueKeepsTheTimeToLive) {
   EXPECT_EQ(ask(a, "ttl n\nset n 5\nttl n"), ":60 +OK :-1");
 }
 
-TEST_F(RedisOnCp, KeysOfSeveralPartitionsAreRefused) {
-  EXPECT_THAT(ask(a, "select 3\nmset a 1 b 2 c 3 d 4 e 5"), StartsWith("+OK -CROSSSLOT"));
-  EXPECT_EQ(ask(a, "mset {u}a 1 {u}b 2 {u}c 3"), "+OK");
-}
-
 TEST(RedisDuringAnUpgrade, SendsOnlyWhatEarlierReleasesKnow) {
   Port port(/*has_bulk=*/false);
   const SessionId id = port.open();

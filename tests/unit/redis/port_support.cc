@@ -29,6 +29,11 @@ Port::Port(bool has_bulk, std::size_t reply_bytes) : budget(std::make_shared<Rep
   gateway.on_map(map, {}, has_bulk);
 }
 
+PartitionId Port::partition_of(ByteView key) {
+  static const auto map = make_port_map();
+  return topology::place(map->keyspaces.at("wide"), key).id;
+}
+
 void Port::run(Duration span) {
   for (const Time end = now.steady + span;;) {
     const Gateway::Output output = gateway.advance(now);
@@ -91,7 +96,9 @@ Item Port::run_step(const Step& step) {
 Results Port::run_bulk(const Operands& operands) {
   std::map<Bytes, Bytes> heads;
   for (const Step& step : operands.then_steps) {
-    if (step.is_checked && keys[step.key].revision > operands.revision) return {};
+    const auto read = std::ranges::find(operands.read_at, partition_of(step.key), &TxnPart::partition);
+    const Revision since = read != operands.read_at.end() ? read->revision : operands.revision;
+    if (step.is_checked && keys[step.key].revision > since) return {};
     heads[step.key] = keys[step.key].rows;
   }
   rows::StoredPages pages([&](const std::string& name) { return std::optional(pages_.at(name)); }, SIZE_MAX);
@@ -133,6 +140,10 @@ Response Port::execute(const Request& request) {
   response.id = request.id;
   response.receipt.index = LogIndex(1);
   const Operands operands = request.operands ? *request.operands : Operands();
+  for (const Step& step : operands.then_steps) {
+    if (request.keyspace == "wide" && !step.rows_of.empty() && partition_of(step.rows_of) != partition_of(step.key))
+      return refuse(request.id, Code::invalid, "the rows are in another partition");
+  }
   if (is_single(request.verb) || request.verb == Verb::increment) {
     const Item item = run_step({.verb = request.verb,
                                 .key = request.key,

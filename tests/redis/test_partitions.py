@@ -1,0 +1,77 @@
+"""redis-py on a cp keyspace with several partitions."""
+from __future__ import annotations
+
+import random
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import pytest
+import redis
+
+from conftest import NODES, Cluster
+from resp import PATIENCE
+
+WIDE = 30
+
+
+@pytest.fixture(scope="module")
+def clients(cluster: Cluster) -> list[Any]:
+    cluster.create("wide", "cp", WIDE, "--partitions 4")
+    return [redis.Redis("127.0.0.1", cluster.ports[node], WIDE, decode_responses=True, socket_timeout=PATIENCE)
+            for node in NODES]
+
+
+def test_transfers_between_hot_accounts_keep_the_total(clients: list[Any]) -> None:
+    accounts = [f"account:{n}" for n in range(10)]
+    assert clients[0].msetnx(dict.fromkeys(accounts, 100))
+
+    def work(seed: int) -> list[list[str]]:
+        client, rng = clients[seed % 3], random.Random(seed)
+        pairs = [rng.sample(accounts, 2) for _ in range(10)]
+        for source, target in pairs:
+            def move(pipe: Any) -> None:
+                paying, paid = map(int, pipe.mget(source, target))
+                pipe.multi()
+                pipe.mset({source: paying - 1, target: paid + 1})
+
+            if seed % 2:
+                client.transaction(move, source, target)
+            else:
+                client.pipeline().decr(source).incr(target).execute()
+            assert sum(map(int, client.mget(accounts))) == 1000
+        return pairs
+
+    with ThreadPoolExecutor(6) as pool:
+        sources, targets = zip(*(pair for pairs in pool.map(work, range(6)) for pair in pairs))
+    assert clients[1].mget(accounts) == [str(100 - sources.count(name) + targets.count(name)) for name in accounts]
+
+
+@pytest.mark.parametrize("count", [129, 1024, 1025])
+def test_many_keys(clients: list[Any], count: int) -> None:
+    values = {f"many:{n}": str(n) for n in range(count)}
+    assert clients[0].mset(values)
+    assert clients[1].pipeline().mget(list(values)).ttl("many:0").execute() == [list(values.values()), -1]
+    assert clients[2].delete(*values) == count
+    assert clients[0].transaction(lambda pipe: pipe.multi() or pipe.exists(*values), "many:0") == [0]
+
+
+def test_large_values(clients: list[Any]) -> None:
+    values = {f"large:{n}": str(n) * 300_000 for n in range(8)}
+    with pytest.raises(redis.ResponseError, match="use smaller batches"):
+        clients[0].mset(values)
+    assert all(clients[0].setnx(key, value) for key, value in values.items())
+    assert clients[1].mget(list(values)) == list(values.values())
+
+
+def test_a_multi_wakes_clients_that_wait_in_each_partition(clients: list[Any]) -> None:
+    queues = [f"queue:{n}" for n in range(6)]
+    with pytest.raises(redis.ResponseError, match="a blocking command works within one"):
+        clients[0].blpop(queues)
+    with ThreadPoolExecutor(6) as pool:
+        popped = pool.map(lambda n: clients[n % 3].blpop(queues[n]), range(6))
+        assert clients[0].blpop("queue:empty", 0.1) is None
+        pipe = clients[0].pipeline()
+        for queue in queues:
+            pipe.rpush(queue, "job")
+        pipe.execute()
+        assert list(popped) == [(queue, "job") for queue in queues]
