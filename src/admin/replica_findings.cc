@@ -1,5 +1,7 @@
 #include "admin/replica_findings.h"
 
+#include <algorithm>
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
@@ -103,6 +105,35 @@ void find_hints(const Survey& survey, std::vector<Diagnosis>& found) {
       "rift hints names the replicas that lack these writes"));
 }
 
+// One finding for each home partition. Only leaders count, because a follower may lag.
+void find_stuck_intents(const Survey& survey, std::vector<Diagnosis>& found) {
+  struct Stuck {
+    std::vector<std::string> names{};
+    std::uint64_t intents = 0;
+    std::uint64_t age_ms = 0;
+  };
+  std::map<std::uint64_t, Stuck> by_home;
+  for (const Group& group : survey.groups) {
+    const auto leader = group.replicas.find(group.leader);
+    if (leader == group.replicas.end() || counter(leader->second, "intents_stuck") == 0) continue;
+    Stuck& stuck = by_home[counter(leader->second, "intent_home")];
+    stuck.names.push_back(group.name);
+    stuck.intents += counter(leader->second, "intents_stuck");
+    stuck.age_ms = std::max(stuck.age_ms, counter(leader->second, "intent_age_ms"));
+  }
+  for (const Group& home : survey.groups) {
+    const auto stuck = by_home.find(home.partition.value());
+    if (stuck == by_home.end()) continue;
+    found.push_back(replica_problem(
+        fmt::format("keys in {} are locked by {}; the oldest has waited {} s for the decision of {}",
+                    health::short_list(stuck->second.names), counted(stuck->second.intents, "stuck intent"),
+                    stuck->second.age_ms / 1000, home.name),
+        home.leader == NodeId()
+            ? fmt::format("restore the quorum of {}; the locks then end by themselves", home.name)
+            : fmt::format("check the disk and the links of {}, which leads {}", to_string(home.leader), home.name)));
+  }
+}
+
 // What the faults mean for the data. Without this finding, the topic would say `ok`.
 void find_weakened_groups(const Survey& survey, std::vector<Diagnosis>& found) {
   const auto weakened = std::ranges::count_if(survey.groups, [&](const Group& group) {
@@ -123,6 +154,7 @@ std::vector<Diagnosis> diagnose_replicas(const Survey& survey) {
   find_lost_quorums(survey, found);
   find_lagging_nodes(survey, found);
   if (found.empty()) find_weakened_groups(survey, found);
+  find_stuck_intents(survey, found);
   find_hints(survey, found);
   return found;
 }

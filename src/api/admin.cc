@@ -402,14 +402,20 @@ void conflicts(AdminCalls& calls, const v1::ConflictsRequest& request,
 }
 
 void dump(AdminCalls& calls, const v1::DumpRequest& request, TypedCall<v1::DumpRequest, v1::DumpResponse>& call) {
-  if (!call.reserve_page()) return;
+  if (request.action() <= v1::DumpRequest::ACTION_READ_TRANSACTIONS && !call.reserve_page()) return;
   auto done = call.done<DumpPage>(
       [](v1::DumpResponse& answer, Result<DumpPage>& page, const Addresses&) { rpc::fill(*page, answer); });
+  if (!v1::DumpRequest::Action_IsValid(request.action()))
+    return done(fail(Code::unsupported, "this node does not know that action of a dump; upgrade it"));
   const DumpRequest asked{.keyspace = request.keyspace(),
                           .partition = PartitionId(request.partition()),
                           .dump = request.dump(),
                           .cursor = request.cursor(),
-                          .knows_rows = request.knows_rows()};
+                          .knows_rows = request.knows_rows(),
+                          .knows_transactions = request.knows_transactions(),
+                          .action = static_cast<DumpAction>(request.action()),
+                          .holder = request.holder(),
+                          .pause = std::chrono::milliseconds(request.pause_ms())};
   calls.post([asked, done = std::move(done)](Admin& admin) { admin.dump(asked, done); });
 }
 

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "backup/backup.h"
-#include "backup/live_records.h"
+#include "backup/cut.h"
 #include "backup/remote_nodes.h"
 #include "base/durable_file.h"
 #include "base/node_list.h"
@@ -87,8 +87,9 @@ class Writer {
     SavedKeyspace saved{.spec = spec_of(keyspace)};
     keys_ = 0;
     unread_.clear();
+    const auto cut = TRY(Cut::take(nodes_, keyspace));
     for (const topology::Partition& partition : keyspace.partitions)
-      saved.partitions.push_back(TRY(save(keyspace, partition)));
+      saved.partitions.push_back(TRY(save(keyspace, partition, *cut)));
     saved.unread.assign(unread_.begin(), unread_.end());
     if (!unread_.empty())
       reporter_.warn(
@@ -123,8 +124,8 @@ class Writer {
     return {};
   }
 
-  Result<SavedPartition> save(const topology::Keyspace& keyspace, const topology::Partition& partition) {
-    const LiveRecords live = TRY(read_live(nodes_, keyspace, partition));
+  Result<SavedPartition> save(const topology::Keyspace& keyspace, const topology::Partition& partition, Cut& cut) {
+    const LiveRecords live = TRY(cut.read(partition));
     SavedPartition saved{.id = partition.id, .revision = live.revision, .layers = earlier_layers(partition.id)};
     const std::string what = "reading " + keyspace.name;
     const Records counted = [&] {

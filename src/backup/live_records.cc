@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "ap/storage/states.h"
+#include "backup/node_dump.h"
 #include "base/node_list.h"
 #include "base/wall.h"
 #include "topology/moves.h"
@@ -15,90 +16,9 @@
 namespace rift::backup {
 namespace {
 
-constexpr Duration keep_alive_interval = std::chrono::seconds(10);
-
-// One node's dump.
-class NodeDump {
- public:
-  static Result<std::shared_ptr<NodeDump>> begin(const topology::Catalog& catalog, NodeId node, DumpRequest request,
-                                                 Nodes& nodes) {
-    const topology::Member* member = catalog.member(node);
-    if (member == nullptr) return fail(Code::wrong_node, to_string(node) + " is no longer a member");
-    auto dump = std::make_shared<NodeDump>(nodes, *member, std::move(request));
-    TRY(dump->fetch());
-    return dump;
-  }
-  NodeDump(Nodes& nodes, topology::Member member, DumpRequest request)
-      : nodes_(nodes), member_(std::move(member)), request_(std::move(request)) {}
-
-  NodeId node() const { return member_.node; }
-  Revision revision() const { return page_.revision; }
-  std::uint32_t placement() const { return page_.placement; }
-  Result<std::optional<Record>> next() {
-    while (taken_ == page_.records.size()) {
-      if (page_.next.empty()) return std::nullopt;
-      TRY(fetch());
-    }
-    return std::move(page_.records[taken_++]);
-  }
-
-  // The page of an owner with few keys lasts long, and its node ends a dump that nobody reads. So
-  // read the first page again. A failure shows in the next fetch.
-  void keep_alive(Time now) {
-    if (page_.next.empty() || now - fetched_at_ < keep_alive_interval) return;
-    fetched_at_ = now;
-    DumpRequest again = request_;
-    again.cursor.clear();
-    static_cast<void>(nodes_.dump(member_, again));
-  }
-
- private:
-  Result<void> fetch() {
-    auto page = nodes_.dump(member_, request_);
-    page_.next.clear();
-    if (!page) return fail(page.error().code, fmt::format("{}: {}", to_string(node()), page.error().detail));
-    page_ = std::move(*page);
-    taken_ = 0;
-    fetched_at_ = nodes_.now();
-    request_.dump = page_.dump;
-    request_.cursor = page_.next;
-    return {};
-  }
-
-  Nodes& nodes_;
-  topology::Member member_;
-  DumpRequest request_;
-  DumpPage page_;
-  std::size_t taken_ = 0;
-  Time fetched_at_{};
-};
-
-Records records_of(std::shared_ptr<NodeDump> dump) {
-  return [dump = std::move(dump)] { return dump->next(); };
-}
-
-caller::Operation read_by_majority(const topology::Keyspace& keyspace, Verb verb) {
-  return {.keyspace = keyspace.name, .verb = verb, .level = Level::majority, .restores = keyspace.is_restoring};
-}
-
-// A linearizable read tells the revision that the dump must have reached, and a node that has.
 Result<LiveRecords> read_cp(Nodes& nodes, const topology::Keyspace& keyspace, const topology::Partition& partition) {
-  caller::Operation scan = read_by_majority(keyspace, Verb::scan);
-  scan.partition = partition.id;
-  scan.operands = Operands{.keys_max = 1, .keys_only = true};
-  const Response read = TRY(nodes.execute({scan})).front();
-  std::vector<NodeId> owners = partition.owners;
-  std::erase(owners, read.receipt.served_by);
-  owners.insert(owners.begin(), read.receipt.served_by);
-  std::optional<Error> first_error;
-  for (const NodeId node : owners) {
-    const auto dump =
-        NodeDump::begin(*nodes.catalog(), node, {.keyspace = keyspace.name, .partition = partition.id}, nodes);
-    if (dump && read.results && (*dump)->revision() >= read.results->revision)
-      return LiveRecords{.records = records_of(*dump), .revision = (*dump)->revision()};
-    if (!first_error) first_error = dump ? Error{Code::not_ready, to_string(node) + " lags behind"} : dump.error();
-  }
-  return tl::unexpected(*first_error);
+  const auto dump = TRY(begin_current_dump(nodes, keyspace, partition));
+  return LiveRecords{.records = [dump] { return dump->next(); }, .revision = dump->revision()};
 }
 
 auto rank_of(const std::optional<Record>& record) {
@@ -237,8 +157,7 @@ Result<LiveRecords> read_ap(Nodes& nodes, const topology::Keyspace& keyspace, co
 
 Result<LiveRecords> read_live(Nodes& nodes, const topology::Keyspace& keyspace, const topology::Partition& partition) {
   auto live = keyspace.mode == Mode::cp ? read_cp(nodes, keyspace, partition) : read_ap(nodes, keyspace, partition);
-  if (!live)
-    live.error().detail = fmt::format("{}: {}", topology::partition_name(keyspace, partition), live.error().detail);
+  if (!live) return failure_in(keyspace, partition, live.error());
   return live;
 }
 

@@ -1,4 +1,4 @@
-// Reads the state of a partition from a running cluster, for backups and exports. Blocks.
+// Reads the state of a partition from a running cluster. Backups use it through Cut. Blocks.
 #pragma once
 
 #include "backup/nodes.h"

@@ -18,9 +18,11 @@ class RemoteNodes final : public Nodes {
       : client_(client), on_page_(std::move(on_page)) {}
 
   Time now() override;
+  void wait(Duration time) override;
   std::shared_ptr<const topology::Catalog> catalog() override { return client_.catalog(); }
   Result<topology::Catalog> catalog_of(const topology::Member& member) override { return admin_of(member).catalog(); }
   Result<DumpPage> dump(const topology::Member& member, const DumpRequest& request) override;
+  std::vector<Result<DumpPage>> dump_all(const std::vector<DumpCall>& calls) override;
   Result<std::vector<Response>> execute(std::vector<caller::Operation> operations) override;
 
  private:
@@ -28,7 +30,8 @@ class RemoteNodes final : public Nodes {
 
   Client& client_;
   std::function<void()> on_page_;
-  std::map<std::string, AdminClient> admins_;  // by address
+  std::map<std::string, AdminClient> admins_;        // by address
+  std::map<std::string, AdminClient> brief_admins_;  // those of dump_all()
   std::set<NodeId> silent_;
 };
 

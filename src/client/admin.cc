@@ -263,6 +263,10 @@ Result<DumpPage> AdminClient::dump(const DumpRequest& asked) {
   request.set_partition(asked.partition.value());
   request.set_dump(asked.dump);
   request.set_knows_rows(asked.knows_rows);
+  request.set_knows_transactions(asked.knows_transactions);
+  request.set_action(static_cast<v1::DumpRequest::Action>(asked.action));
+  request.set_holder(asked.holder);
+  request.set_pause_ms(static_cast<std::uint32_t>(asked.pause / std::chrono::milliseconds(1)));
   request.set_cursor(asked.cursor);
   TRY(impl_->read(&v1::AdminService::Stub::Dump, request, answer));
   return rpc::to_dump_page(answer);

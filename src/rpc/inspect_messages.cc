@@ -136,6 +136,13 @@ void fill(const DumpPage& page, v1::DumpResponse& message) {
   message.set_placement(page.placement);
   message.set_revision(page.revision.value());
   message.set_next(page.next);
+  if (page.position) {
+    v1::DumpPosition& position = *message.mutable_position();
+    position.set_index(page.position->index.value());
+    position.set_txn_commits(page.position->txn_commits);
+    position.set_write_intent(page.position->write_intent.value());
+    position.set_intent_home(page.position->intent_home.value());
+  }
   for (const DumpRecord& record : page.records) {
     v1::DumpRecord& made = *message.add_records();
     made.set_expiry_ms(static_cast<std::uint64_t>(record.expiry.time_since_epoch().count()));
@@ -150,6 +157,12 @@ DumpPage to_dump_page(v1::DumpResponse& message) {
                 .revision = Revision(message.revision()),
                 .next = message.next(),
                 .placement = message.placement()};
+  if (message.has_position()) {
+    page.position = DumpPosition{.index = LogIndex(message.position().index()),
+                                 .txn_commits = message.position().txn_commits(),
+                                 .write_intent = LogIndex(message.position().write_intent()),
+                                 .intent_home = PartitionId(message.position().intent_home())};
+  }
   for (v1::DumpRecord& record : *message.mutable_records()) {
     page.records.push_back({.item = to_item(*record.mutable_item()),
                             .expiry = WallTime(std::chrono::milliseconds(record.expiry_ms())),

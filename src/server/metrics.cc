@@ -1,5 +1,7 @@
 #include "server/metrics.h"
 
+#include <span>
+
 #include <fmt/format.h>
 #include <prometheus/counter.h>
 #include <prometheus/gauge.h>
@@ -66,13 +68,13 @@ double counter_of(const ReplicaStatus& replica, std::string_view name) {
   return static_cast<double>(counter(replica, std::string(name)));
 }
 
-// A counter of ap replicas. The metric is a gauge unless its name ends with _total.
-struct ApMetric {
+// A counter of replicas. The metric is a gauge unless its name ends with _total.
+struct ReplicaMetric {
   std::string_view counter;
   std::string_view name;
   std::string_view help;
 };
-constexpr ApMetric ap_metrics[] = {
+constexpr ReplicaMetric ap_metrics[] = {
     {"keys", "rift_ap_keys", "Number of keys in this replica."},
     {"tombstones", "rift_ap_tombstones", "Number of tombstones in this replica."},
     {"purged", "rift_ap_purged_total", "Tombstones purged from this replica."},
@@ -86,6 +88,22 @@ constexpr ApMetric ap_metrics[] = {
     {"reads_stale", "rift_ap_reads_stale_total", "Sampled reads that returned stale data."},
     {"reads_unchecked", "rift_ap_reads_unchecked",
      "Sampled reads whose staleness check is waiting for a replica or was abandoned."}};
+constexpr ReplicaMetric txn_metrics[] = {
+    {"intents", "rift_txn_intents", "Transactions across partitions that hold locks in this replica."},
+    {"intents_stuck", "rift_txn_intents_stuck", "Intents that are overdue, and that recovery has failed to end."},
+    {"txn_decisions", "rift_txn_decisions",
+     "Decisions that this home partition keeps until every writer has finished."},
+    {"txn_waiting", "rift_txn_waiting_writes", "Writes that wait for a locked key. Reported by the leader."},
+    {"txn_commits", "rift_txn_commits_total", "Transactions across partitions that have written to this partition."},
+    {"txn_conflicts", "rift_txn_conflicts_total", "Requests and prepares that were refused because a key was locked."}};
+
+void add_counters(prometheus::Registry& registry, std::span<const ReplicaMetric> metrics, const ReplicaStatus& replica,
+                  const Labels& labels) {
+  for (const auto& [counter, name, help] : metrics) {
+    const auto add = name.ends_with("_total") ? add_total : add_gauge;
+    add(registry, std::string(name), std::string(help), labels, counter_of(replica, counter));
+  }
+}
 
 void add_comparisons(prometheus::Registry& registry, const ReplicaStatus& replica, const Labels& labels) {
   for (const Comparison& comparison : replica.comparisons) {
@@ -117,10 +135,7 @@ void add_staleness(prometheus::Registry& registry, const ReplicaStatus& replica,
 
 void add_ap_replica(prometheus::Registry& registry, const ReplicaStatus& replica) {
   const Labels labels = labels_of(replica);
-  for (const auto& [counter, name, help] : ap_metrics) {
-    const auto add = name.ends_with("_total") ? add_total : add_gauge;
-    add(registry, std::string(name), std::string(help), labels, counter_of(replica, counter));
-  }
+  add_counters(registry, ap_metrics, replica, labels);
   add_gauge(registry, "rift_ap_purged_until_timestamp_seconds",
             "Unix time up to which tombstones are purged, or 0 before the first purge.", labels,
             counter_of(replica, "horizon_ms") / 1000);
@@ -232,6 +247,10 @@ void add_cp_replica(prometheus::Registry& registry, const ReplicaStatus& replica
               with(labels, "peer", to_string(peer.node)), behind(peer.match, replica.last));
     if (peer.lag) add_lag(registry, *peer.lag, with(labels, "peer", to_string(peer.node)));
   }
+  if (!replica.counters.contains("intents")) return;
+  add_counters(registry, txn_metrics, replica, labels);
+  add_gauge(registry, "rift_txn_oldest_intent_seconds", "Age of the oldest intent in this replica, or 0.", labels,
+            counter_of(replica, "intent_age_ms") / 1000);
 }
 
 }  // namespace

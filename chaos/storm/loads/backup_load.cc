@@ -1,7 +1,7 @@
 #include "chaos/storm/loads/backup_load.h"
 
+#include "backup/cut.h"
 #include "backup/filler.h"
-#include "backup/live_records.h"
 #include "topology/owners.h"
 
 namespace rift::chaos::storm {
@@ -30,8 +30,9 @@ Result<BackupLoad::Saved> BackupLoad::read(const std::string& name) {
   const topology::Keyspace* keyspace = nodes_.catalog()->find(name);
   if (keyspace == nullptr) return fail(Code::unknown_keyspace, name);
   Saved saved;
+  const auto cut = TRY(backup::Cut::take(nodes_, *keyspace));
   for (const topology::Partition& partition : keyspace->partitions) {
-    const backup::LiveRecords live = TRY(backup::read_live(nodes_, *keyspace, partition));
+    const backup::LiveRecords live = TRY(cut->read(partition));
     while (auto record = TRY(live.records())) saved.push_back(std::move(*record));
   }
   return saved;

@@ -16,6 +16,7 @@ class SimBackupNodes final : public backup::Nodes {
   void node_down(NodeId node) { client_.node_down(node); }
 
   Time now() override { return cluster_.world().now(); }
+  void wait(Duration time) override { cluster_.world().run_for(time); }
   std::shared_ptr<const topology::Catalog> catalog() override { return catalog_; }
   Result<topology::Catalog> catalog_of(const topology::Member& member) override;
   Result<DumpPage> dump(const topology::Member& member, const DumpRequest& request) override;

@@ -1,4 +1,4 @@
-// `rift members list|add|label|remove|promote|transfer|replace|recover`: the cluster's members.
+// `rift members list|add|label|remove|promote|transfer|replace|recover|torn`.
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -13,6 +13,7 @@
 #include "cli/admin/node_column.h"
 #include "cli/admin/rebalance.h"
 #include "cli/admin/safe_to_stop.h"
+#include "cli/admin/torn.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
@@ -81,13 +82,15 @@ json to_json(const topology::Catalog& catalog, const topology::Member& member) {
   return value;
 }
 
-Exit show_members(const Context& context, std::string_view verb, const topology::Catalog& catalog) {
+Exit show_members(const Context& context, std::string_view verb, const topology::Catalog& catalog,
+                  const std::vector<backup::TornReport>& transactions = {}) {
   if (context.format == Format::json) {
     json value = {{"schema", fmt::format("rift.members_{}/1", verb)},
                   {"cluster", to_string(catalog.cluster)},
                   {"map_epoch", std::to_string(catalog.epoch.value())},
                   {"members", json::array()}};
     for (const auto& [node, member] : catalog.members) value["members"].push_back(to_json(catalog, member));
+    if (!transactions.empty()) value["transactions"] = torn_json(transactions);
     write_json(value);
     return Exit::done;
   }
@@ -190,10 +193,43 @@ Exit transfer(const Context& context, const MembersOptions& options) {
   });
 }
 
-Result<admin::LossPlan> plan_of(const Members& members, const MembersOptions& options) {
+Result<admin::LossPlan> plan_of(const Result<admin::Survey>& survey, const MembersOptions& options) {
   std::vector<NodeId> lost;
   for (const std::string& name : options.lost) lost.push_back(TRY(chaos::live::parse_node(name)));
-  return admin::plan_loss(TRY(members.survey()), lost);
+  if (!survey) return tl::unexpected(survey.error());
+  return admin::plan_loss(*survey, lost);
+}
+
+// members_of() has checked the text.
+Duration torn_limit(const MembersOptions& options) { return parse_duration(options.limit).value_or(Duration()); }
+
+// Of the keyspaces with transactions, it names those in which `loses_writes` holds for a partition.
+template <class Predicate>
+std::vector<std::string> warn_of_tears(const admin::Survey& survey, Predicate loses_writes) {
+  std::vector<std::string> names = keyspaces_with_transactions(survey);
+  std::erase_if(names, [&](const std::string& name) {
+    return std::ranges::none_of(
+        survey.groups, [&](const admin::Group& group) { return group.keyspace == name && loses_writes(group); });
+  });
+  for (const std::string& name : names)
+    tell("{}: a transaction across partitions may lose a part of its writes; the recovery names those it finds\n",
+         name);
+  return names;
+}
+
+Exit list_torn(const Context& context, const MembersOptions& options) {
+  const auto members = members_of(options);
+  const Result<admin::Survey> survey = members ? members->survey() : tl::unexpected(members.error());
+  if (!survey) return show_error(context.format, survey.error(), unreachable_hint(options.target, survey.error()));
+  return show_torn(context, options.target, *survey, torn_limit(options));
+}
+
+Exit show_recovered(const Context& context, const MembersOptions& options, const topology::Catalog& catalog,
+                    const std::vector<std::string>& at_risk) {
+  const auto reports = check_transactions(options.target, catalog, at_risk, torn_limit(options));
+  const Exit exit = show_members(context, "recover", catalog, reports);
+  if (context.format != Format::json) write_out("{}", torn_text(reports, options.target));
+  return exit;
 }
 
 Exit end_dry_run(const Context& context) {
@@ -214,10 +250,13 @@ Exit recover_damaged(const Context& context, const MembersOptions& options, cons
   const auto plan = admin::plan_damage(*survey, *from);
   if (!plan) return show_error(context.format, plan.error(), hint);
   for (const admin::DamagedReplica& replica : *plan) say(stderr, replica.consequence + "\n");
+  const auto at_risk = warn_of_tears(*survey, [&](const admin::Group& group) {
+    return std::ranges::count(*plan, group.partition, &admin::DamagedReplica::partition) > 0;
+  });
   if (!options.accept_loss) return end_dry_run(context);
   const auto catalog = admin::accept_damage(survey->catalog, *plan);
   if (!catalog) return show_error(context.format, catalog.error(), hint);
-  return show_members(context, "recover", *catalog);
+  return show_recovered(context, options, *catalog, at_risk);
 }
 
 // Always explains the consequences first. Acts only with --accept-loss.
@@ -225,15 +264,20 @@ Exit recover(const Context& context, const MembersOptions& options) {
   const auto members = members_of(options);
   if (!members) return show_error(context.format, members.error(), unreachable_hint(options.target, members.error()));
   if (options.damaged) return recover_damaged(context, options, *members);
-  const auto plan = plan_of(*members, options);
+  const auto survey = members->survey();
+  const auto plan = plan_of(survey, options);
   if (!plan) return show_error(context.format, plan.error(), hint_of(options));
   std::string text;
   for (const std::string& line : plan->consequences) text += line + "\n";
-  say(stderr, text + "Never restart a lost node from its old data directory: that would cause a split brain.\n");
+  say(stderr, text);
+  const auto at_risk = warn_of_tears(*survey, [&](const admin::Group& group) {
+    return plan->loss.survivors.contains(group.partition) || group.replicas.empty();
+  });
+  say(stderr, "Never restart a lost node from its old data directory: that would cause a split brain.\n");
   if (!options.accept_loss) return end_dry_run(context);
   const auto catalog = members->recover(*plan, [](const std::string& what) { say(stderr, what + "\n"); });
   if (!catalog) return show_error(context.format, catalog.error(), hint_of(options));
-  return show_members(context, "recover", *catalog);
+  return show_recovered(context, options, *catalog, at_risk);
 }
 
 }  // namespace
@@ -310,6 +354,10 @@ void add_members(CLI::App& app, Context& context) {
   recover_it->add_flag("--accept-loss", recovered->accept_loss,
                        "Run the recovery, losing any writes that only the lost nodes had (default: dry run)");
   recover_it->add_option("--limit", recovered->limit, limit_without_progress)->capture_default_str();
+  const auto [torn_it, torn] =
+      add_verb("torn", "", "List the transactions across partitions that a quorum recovery has torn", list_torn);
+  torn_it->add_option("--limit", torn->limit, "How long to wait for quorums and open transactions")
+      ->capture_default_str();
 }
 
 }  // namespace rift::cli

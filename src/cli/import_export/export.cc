@@ -3,7 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "backup/live_records.h"
+#include "backup/cut.h"
 #include "backup/remote_nodes.h"
 #include "base/durable_file.h"
 #include "base/node_list.h"
@@ -143,8 +143,9 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
   };
   const auto add = [&](const backup::Record& record) { return exporter.add(record); };
   std::set<NodeId> unread;
+  const auto cut = TRY(backup::Cut::take(nodes, *keyspace));
   for (const topology::Partition& partition : keyspace->partitions) {
-    const backup::LiveRecords live = TRY(with_progress(backup::read_live(nodes, *keyspace, partition)));
+    const backup::LiveRecords live = TRY(with_progress(cut->read(partition)));
     TRY(with_progress(backup::for_each(live.records, add)));
     for (const NodeId node : live.unread()) unread.insert(node);
   }

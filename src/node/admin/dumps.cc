@@ -1,12 +1,14 @@
 #include "node/admin/dumps.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "base/coding.h"
 #include "base/limits.h"
 #include "rows/stored_pages.h"
+#include "wire/two_phase.h"
 
 namespace rift::node {
 namespace {
@@ -52,6 +54,12 @@ Result<Bytes> next_part(const Bytes& head, const StateView& view, env::Reader& s
   return Bytes(std::move(encoded));
 }
 
+Result<std::optional<DumpRecord>> dump_transaction(const Bytes& stored) {
+  wire::TxnRecord txn = TRY(wire::decode_txn_record(stored));
+  txn.part = {};
+  return DumpRecord{.state = wire::encode(txn)};
+}
+
 }  // namespace
 
 Result<void> check_no_gaps(const Replica& replica) {
@@ -61,42 +69,82 @@ Result<void> check_no_gaps(const Replica& replica) {
   return fail(Code::corruption, status.name + " has lost keys in a corrupt block of the store; run `rift doctor`");
 }
 
-Result<std::uint64_t> Dumps::begin(const topology::Keyspace& keyspace, PartitionId partition) {
-  const Replica* replica = loop_.replica(partition);
+Result<Dumps::Dump> Dumps::take_snapshot(const topology::Keyspace& keyspace, const DumpRequest& request) {
+  const Replica* replica = loop_.replica(request.partition);
   if (replica == nullptr) return fail(Code::wrong_node, "this node has no replica of the partition");
   if (const ReplicaRole role = replica->status().role; !may_be_dumped(role))
     return fail(Code::wrong_node, fmt::format("the replica on this node is incomplete ({})", to_string(role)));
   TRY(check_no_gaps(*replica));
-  const auto is_of_keyspace = [&](const auto& dump) { return dump.second.keyspace == keyspace.id; };
-  if (open_.size() >= dumps_max || std::ranges::count_if(open_, is_of_keyspace) >= std::ptrdiff_t{keyspace_dumps_max})
-    return fail(Code::overloaded,
-                "too many backups or exports are reading from this node; abandoned ones expire after 30 s");
   loop_.reader();  // stores the writes that wait for a later round
   auto snapshot = store_.pin();
-  const StateView view = TRY(view_state(keyspace.mode, partition, loop_.now().wall, *snapshot));
+  const StateView view = TRY(view_state(keyspace.mode, request.partition, loop_.now().wall, *snapshot));
+  if (view.position.txn_commits > 0 && !request.knows_transactions)
+    return fail(
+        Code::unsupported,
+        "the keyspace has transactions across partitions, and this client could save half of one; upgrade this client");
+  return Dump{.keyspace = keyspace.id,
+              .partition = request.partition,
+              .holder = request.holder,
+              .snapshot = std::move(snapshot),
+              .view = view,
+              .end = loop_.now().steady + dump_idle_max};
+}
+
+bool Dumps::has_room(KeyspaceId keyspace, std::uint64_t holder) const {
+  std::set<std::pair<KeyspaceId, std::uint64_t>> holders;
+  std::size_t all = 0;
+  std::size_t of_keyspace = 0;
+  for (const auto& [id, dump] : open_) {
+    if (dump.holder != 0 && !holders.emplace(dump.keyspace, dump.holder).second) continue;
+    ++all;
+    if (dump.keyspace == keyspace) ++of_keyspace;
+  }
+  return holders.contains({keyspace, holder}) || (all < dumps_max && of_keyspace < keyspace_dumps_max);
+}
+
+Result<std::uint64_t> Dumps::begin(const topology::Keyspace& keyspace, const DumpRequest& request) {
+  Dump dump = TRY(take_snapshot(keyspace, request));
+  if (!has_room(keyspace.id, request.holder))
+    return fail(Code::overloaded,
+                "too many backups or exports are reading from this node; abandoned ones expire after 30 s");
+  std::erase_if(open_, [&](const auto& other) {
+    return dump.holder != 0 && other.second.holder == dump.holder && other.second.partition == dump.partition;
+  });
   if (++last_id_ == 0) ++last_id_;
-  open_[last_id_] = {.keyspace = keyspace.id,
-                     .partition = partition,
-                     .snapshot = std::move(snapshot),
-                     .view = view,
-                     .end = loop_.now().steady + dump_idle_max};
-  end_when_idle(last_id_);
+  open_[last_id_] = std::move(dump);
+  if (!has_timer_) end_idle_dumps();
   return last_id_;
 }
 
-void Dumps::end_when_idle(std::uint64_t id) {
-  const auto found = open_.find(id);
-  if (found == open_.end()) return;
-  if (loop_.now().steady < found->second.end)
-    return loop_.call_at(found->second.end, [this, id] { end_when_idle(id); });
-  open_.erase(found);
+void Dumps::end_idle_dumps() {
+  std::erase_if(open_, [&](const auto& dump) { return dump.second.end <= loop_.now().steady; });
+  Time next = Time::max();
+  for (const auto& [id, dump] : open_) next = std::min(next, dump.end);
+  has_timer_ = !open_.empty();
+  if (has_timer_) loop_.call_at(next, [this] { end_idle_dumps(); });
 }
 
-Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpRequest& request) {
+Result<DumpPage> Dumps::serve(const topology::Keyspace& keyspace, const DumpRequest& request) {
+  if (request.action == DumpAction::keep || request.action == DumpAction::release) {
+    const auto is_held = [&](const auto& dump) {
+      return request.holder != 0 && dump.second.holder == request.holder && dump.second.keyspace == keyspace.id;
+    };
+    if (request.action == DumpAction::release) std::erase_if(open_, is_held);
+    for (auto& dump : open_) {
+      if (is_held(dump)) dump.second.end = loop_.now().steady + dump_idle_max;
+    }
+    return DumpPage();
+  }
   // The caller's role was checked for the keyspace. So nothing else may be read.
   const auto partition = std::ranges::find(keyspace.partitions, request.partition, &topology::Partition::id);
   if (partition == keyspace.partitions.end()) return fail(Code::wrong_node, keyspace.name + " has no such partition");
-  const std::uint64_t id = request.dump != 0 ? request.dump : TRY(begin(keyspace, request.partition));
+  if (request.action != DumpAction::read && keyspace.mode != Mode::cp)
+    return fail(Code::invalid, keyspace.name + " is an ap keyspace, which has no transactions");
+  if (request.action == DumpAction::probe) {
+    const Dump present = TRY(take_snapshot(keyspace, request));
+    return DumpPage{.revision = present.view.revision, .position = present.view.position};
+  }
+  const std::uint64_t id = request.dump != 0 ? request.dump : TRY(begin(keyspace, request));
   const auto found = open_.find(id);
   if (found == open_.end() || found->second.partition != request.partition)
     return fail(
@@ -104,15 +152,24 @@ Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpReque
         "the snapshot for this backup or export has expired: the node restarted, or the client read nothing for 30 s");
   Dump& dump = found->second;
   dump.end = loop_.now().steady + dump_idle_max;
-  env::Range rest = dump.view.range;
+  DumpPage page{.dump = id, .revision = dump.view.revision, .placement = partition->placement};
+  if (keyspace.mode == Mode::cp) page.position = dump.view.position;
+  if (request.action == DumpAction::pin) return page;
+  TRY(read(keyspace, request, dump, page));
+  if (page.next.empty()) open_.erase(found);
+  return page;
+}
+
+Result<void> Dumps::read(const topology::Keyspace& keyspace, const DumpRequest& request, Dump& dump, DumpPage& page) {
+  const bool reads_keys = request.action == DumpAction::read;
+  env::Range rest = reads_keys ? dump.view.range : dump.view.txn_range;
   DumpCursor cursor = to_dump_cursor(request.cursor);
   rest.first = std::clamp(cursor.key, rest.first, rest.last);
   const auto stored = TRY(dump.snapshot->scan(dump.view.table, rest, cursor.row > 0 ? 1 : limits::scan_page_keys_max,
                                               limits::scan_page_bytes_max));
-  DumpPage page{.dump = id, .revision = dump.view.revision, .placement = partition->placement};
   std::size_t part_bytes = 0;
   for (const env::KeyValue& pair : stored) {
-    auto record = TRY(dump_record(keyspace, dump.view, pair));
+    auto record = TRY(reads_keys ? dump_record(keyspace, dump.view, pair) : dump_transaction(pair.value));
     if (record && !record->item.rows.empty()) {
       if (!request.knows_rows)
         return fail(Code::unsupported, "the keyspace holds large Redis collections; upgrade this client to read them");
@@ -124,13 +181,10 @@ Result<DumpPage> Dumps::read(const topology::Keyspace& keyspace, const DumpReque
     rest.first = cursor.row > 0 ? pair.key : pair.key + '\0';
     if (cursor.row > 0 || part_bytes > limits::scan_page_bytes_max) break;
   }
-  if (TRY(dump.snapshot->scan(dump.view.table, rest, 1, 1)).empty()) {
-    open_.erase(found);
-  } else {
-    page.next = rest.first;
-    put_u64(page.next, cursor.row);
-  }
-  return page;
+  if (TRY(dump.snapshot->scan(dump.view.table, rest, 1, 1)).empty()) return {};
+  page.next = rest.first;
+  put_u64(page.next, cursor.row);
+  return {};
 }
 
 }  // namespace rift::node

@@ -19,23 +19,29 @@ class Dumps {
   // `first_id` must differ at each start: a cursor means nothing in another snapshot.
   Dumps(ShardLoop& loop, env::Engine& store, std::uint64_t first_id) : loop_(loop), store_(store), last_id_(first_id) {}
 
-  Result<DumpPage> read(const topology::Keyspace& keyspace, const DumpRequest& request);
+  // Any action but `pause`.
+  Result<DumpPage> serve(const topology::Keyspace& keyspace, const DumpRequest& request);
 
  private:
   struct Dump {
     KeyspaceId keyspace;
     PartitionId partition;
+    std::uint64_t holder = 0;
     std::unique_ptr<env::Snapshot> snapshot;
     StateView view;
     Time end;  // unless another page is read
   };
-  Result<std::uint64_t> begin(const topology::Keyspace& keyspace, PartitionId partition);
-  void end_when_idle(std::uint64_t id);
+  Result<Dump> take_snapshot(const topology::Keyspace& keyspace, const DumpRequest& request);
+  bool has_room(KeyspaceId keyspace, std::uint64_t holder) const;
+  Result<std::uint64_t> begin(const topology::Keyspace& keyspace, const DumpRequest& request);
+  Result<void> read(const topology::Keyspace& keyspace, const DumpRequest& request, Dump& dump, DumpPage& page);
+  void end_idle_dumps();
 
   ShardLoop& loop_;
   env::Engine& store_;
   std::uint64_t last_id_;
   std::map<std::uint64_t, Dump> open_;
+  bool has_timer_ = false;
 };
 
 }  // namespace rift::node

@@ -97,7 +97,9 @@ void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
 void Node::dump(DumpRequest request, Done<DumpPage> done) {
   const auto known = find_keyspace(map_, request.keyspace);
   if (!known) return done(tl::unexpected<Error>(known.error()));
-  done(dumps_.read(**known, request));
+  if (request.action != DumpAction::pause) return done(dumps_.serve(**known, request));
+  transactions_.pause((*known)->id, request.holder, request.pause);
+  done(DumpPage());
 }
 
 void Node::conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) {

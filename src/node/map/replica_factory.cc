@@ -186,6 +186,21 @@ void put_group_generation(PartitionId partition, std::uint64_t generation, Turn&
   turn.put(Table::meta, wire::partition_meta_key(partition, "refounded"), wire::encode_u64(generation));
 }
 
+Result<void> find_write_intent(env::Range rest, env::Reader& snapshot, DumpPosition& position) {
+  while (true) {
+    const auto page =
+        TRY(snapshot.scan(Table::state_cp, rest, limits::scan_page_keys_max, limits::scan_page_bytes_max));
+    if (page.empty()) return {};
+    for (const env::KeyValue& row : page) {
+      const wire::TxnRecord txn = TRY(wire::decode_txn_record(row.value));
+      if (!has_write(txn.part) || (position.write_intent != LogIndex() && position.write_intent < txn.index)) continue;
+      position.write_intent = txn.index;
+      position.intent_home = txn.home;
+    }
+    rest.first = page.back().key + '\0';
+  }
+}
+
 }  // namespace
 
 Result<bool> has_replica(PartitionId partition, Turn& turn) {
@@ -312,6 +327,10 @@ Result<StateView> view_state(Mode mode, PartitionId partition, WallTime now, env
   view.revision = applied.revision;
   view.log_time = applied.log_time;
   view.page_prefix = wire::cp_page_key(partition, space.generation, "");
+  view.position = {.index = applied.index, .txn_commits = applied.txn_commits};
+  const env::Range open = wire::cp_txn_range(partition, space.generation);
+  view.txn_range = {open.first, wire::cp_txn_commit_range(partition, space.generation).last};
+  TRY(find_write_intent(open, snapshot, view.position));
   return view;
 }
 

@@ -86,6 +86,8 @@ struct StateView {
   Duration log_time{};  // cp
   WallTime taken_at{};
   std::string page_prefix{};  // cp: the keys of pages begin so
+  DumpPosition position{};    // cp
+  env::Range txn_range{};     // cp: intents, decisions and commit records
 };
 Result<StateView> view_state(Mode mode, PartitionId partition, WallTime now, env::Reader& snapshot);
 // Returns nothing for the tombstones and locks of cp. Item::rows is the stored head.

@@ -10,6 +10,7 @@ namespace {
 // Three owners of one key, which is on the second page. The damaged ones cannot read that.
 struct DamagedOwners final : Nodes {
   Time now() override { return {}; }
+  void wait(Duration) override {}
   std::shared_ptr<const topology::Catalog> catalog() override {
     auto map = std::make_shared<topology::Catalog>();
     for (const NodeId owner : owners) map->members[owner].node = owner;

@@ -252,6 +252,18 @@ class DropKeyspaceResponse(_message.Message):
     catalog: Catalog
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
 
+class DumpPosition(_message.Message):
+    __slots__ = ["index", "intent_home", "txn_commits", "write_intent"]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    INTENT_HOME_FIELD_NUMBER: _ClassVar[int]
+    TXN_COMMITS_FIELD_NUMBER: _ClassVar[int]
+    WRITE_INTENT_FIELD_NUMBER: _ClassVar[int]
+    index: int
+    intent_home: int
+    txn_commits: int
+    write_intent: int
+    def __init__(self, index: _Optional[int] = ..., txn_commits: _Optional[int] = ..., write_intent: _Optional[int] = ..., intent_home: _Optional[int] = ...) -> None: ...
+
 class DumpRecord(_message.Message):
     __slots__ = ["expiry_ms", "item", "rows", "state"]
     EXPIRY_MS_FIELD_NUMBER: _ClassVar[int]
@@ -265,32 +277,51 @@ class DumpRecord(_message.Message):
     def __init__(self, item: _Optional[_Union[_kv_pb2.Item, _Mapping]] = ..., expiry_ms: _Optional[int] = ..., state: _Optional[bytes] = ..., rows: _Optional[bytes] = ...) -> None: ...
 
 class DumpRequest(_message.Message):
-    __slots__ = ["cursor", "dump", "keyspace", "knows_rows", "partition"]
+    __slots__ = ["action", "cursor", "dump", "holder", "keyspace", "knows_rows", "knows_transactions", "partition", "pause_ms"]
+    class Action(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+        __slots__ = []
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    ACTION_KEEP: DumpRequest.Action
+    ACTION_PAUSE: DumpRequest.Action
+    ACTION_PIN: DumpRequest.Action
+    ACTION_PROBE: DumpRequest.Action
+    ACTION_READ_TRANSACTIONS: DumpRequest.Action
+    ACTION_RELEASE: DumpRequest.Action
+    ACTION_UNSPECIFIED: DumpRequest.Action
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     DUMP_FIELD_NUMBER: _ClassVar[int]
+    HOLDER_FIELD_NUMBER: _ClassVar[int]
     KEYSPACE_FIELD_NUMBER: _ClassVar[int]
     KNOWS_ROWS_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    PAUSE_MS_FIELD_NUMBER: _ClassVar[int]
+    action: DumpRequest.Action
     cursor: bytes
     dump: int
+    holder: int
     keyspace: str
     knows_rows: bool
+    knows_transactions: bool
     partition: int
-    def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ..., knows_rows: bool = ...) -> None: ...
+    pause_ms: int
+    def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ..., knows_rows: bool = ..., knows_transactions: bool = ..., action: _Optional[_Union[DumpRequest.Action, str]] = ..., holder: _Optional[int] = ..., pause_ms: _Optional[int] = ...) -> None: ...
 
 class DumpResponse(_message.Message):
-    __slots__ = ["dump", "next", "placement", "records", "revision"]
+    __slots__ = ["dump", "next", "placement", "position", "records", "revision"]
     DUMP_FIELD_NUMBER: _ClassVar[int]
     NEXT_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     REVISION_FIELD_NUMBER: _ClassVar[int]
     dump: int
     next: bytes
     placement: int
+    position: DumpPosition
     records: _containers.RepeatedCompositeFieldContainer[DumpRecord]
     revision: int
-    def __init__(self, dump: _Optional[int] = ..., revision: _Optional[int] = ..., records: _Optional[_Iterable[_Union[DumpRecord, _Mapping]]] = ..., next: _Optional[bytes] = ..., placement: _Optional[int] = ...) -> None: ...
+    def __init__(self, dump: _Optional[int] = ..., revision: _Optional[int] = ..., records: _Optional[_Iterable[_Union[DumpRecord, _Mapping]]] = ..., next: _Optional[bytes] = ..., placement: _Optional[int] = ..., position: _Optional[_Union[DumpPosition, _Mapping]] = ...) -> None: ...
 
 class FoundRequest(_message.Message):
     __slots__ = ["allow_teaching", "cluster", "members"]

@@ -1,0 +1,122 @@
+#include "backup/torn.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "backup/node_dump.h"
+
+namespace rift::backup {
+namespace {
+
+constexpr Duration torn_poll = std::chrono::milliseconds(200);
+
+class TornSearch {
+ public:
+  TornSearch(Nodes& nodes, const topology::Keyspace& keyspace) : nodes_(nodes), keyspace_(keyspace) {}
+
+  TornReport run(Time end) {
+    report_.keyspace = keyspace_.name;
+    for (const topology::Partition& partition : keyspace_.partitions) {
+      Evidence& evidence = evidence_[partition.id];
+      evidence.name = topology::partition_name(keyspace_, partition);
+      if (const auto read = examine(partition, evidence, end); !read)
+        report_.unchecked.push_back({.partition = evidence.name, .why = read.error().detail});
+    }
+    for (const auto& [id, txn] : partial_) judge(id, txn);
+    return std::move(report_);
+  }
+
+ private:
+  using State = TornTransaction::State;
+  // A partition has an intent or a commit record for each committed transaction that it prepared
+  // from `first` to `last`. A quorum recovery moves `last` beyond all lost entries.
+  struct Evidence {
+    std::string name{};
+    LogIndex first{};
+    LogIndex last{};  // 0: not read
+    std::set<wire::TxnId> intents{};
+  };
+  struct Partial {
+    std::vector<wire::TxnParticipant> writers{};
+    std::vector<PartitionId> applied{};
+  };
+
+  // Returns the index up to which intents should have ended. Later ones are of running clients.
+  Result<LogIndex> await_intents(const topology::Partition& partition, Time end) {
+    std::optional<LogIndex> begun;
+    for (;; nodes_.wait(torn_poll)) {
+      const auto probe = begin_current_dump(nodes_, keyspace_, partition, DumpAction::probe);
+      const bool is_late = nodes_.now() >= end;
+      if (!probe && (is_late || probe.error().code == Code::denied)) return tl::unexpected(probe.error());
+      if (!probe) continue;
+      if (!(*probe)->page().position) return fail(Code::unsupported, "its node runs an earlier release");
+      if (!begun) begun = (*probe)->position().index;
+      if (is_late || !has_intent_up_to(*begun, (*probe)->position())) return *begun;
+    }
+  }
+
+  static bool has_intent_up_to(LogIndex index, const DumpPosition& position) {
+    return position.write_intent != LogIndex() && position.write_intent <= index;
+  }
+
+  Result<void> examine(const topology::Partition& partition, Evidence& evidence, Time end) {
+    const LogIndex begun = TRY(await_intents(partition, end));
+    const auto dump = TRY(begin_current_dump(nodes_, keyspace_, partition, DumpAction::read_transactions));
+    const DumpPosition position = dump->position();
+    LogIndex oldest = position.index;
+    while (const auto record = TRY(dump->next())) {
+      wire::TxnRecord txn = TRY(wire::decode_txn_record(record->state));
+      if (txn.kind == wire::TxnRecord::Kind::intent) evidence.intents.insert(txn.id);
+      if (txn.kind != wire::TxnRecord::Kind::commit) continue;
+      oldest = std::min(oldest, txn.index);
+      note_commit(partition.id, std::move(txn));
+    }
+    evidence.last = position.index;
+    if (position.txn_commits > wire::txn_commits_kept) {
+      evidence.first = oldest;
+      report_.truncated.push_back(evidence.name);
+    }
+    if (has_intent_up_to(begun, position)) return tl::unexpected(open_intent_error(keyspace_, position));
+    return {};
+  }
+
+  void note_commit(PartitionId partition, wire::TxnRecord commit) {
+    Partial& txn = partial_[commit.id];
+    txn.writers = std::move(commit.participants);
+    std::erase_if(txn.writers, [](const wire::TxnParticipant& one) { return !one.writes(); });
+    txn.applied.push_back(partition);
+    if (txn.applied.size() < txn.writers.size()) return;
+    ++report_.whole;
+    partial_.erase(commit.id);
+  }
+
+  void judge(const wire::TxnId& id, const Partial& txn) {
+    TornTransaction torn{.id = id};
+    torn.writes.reserve(txn.writers.size());
+    for (const wire::TxnParticipant& writer : txn.writers) {
+      const Evidence& evidence = evidence_[writer.partition];
+      const bool has_ended =
+          evidence.first <= writer.index && writer.index <= evidence.last && !evidence.intents.contains(id);
+      State state = has_ended ? State::not_applied : State::unknown;
+      if (std::ranges::count(txn.applied, writer.partition) > 0) state = State::applied;
+      torn.writes.push_back({.partition = evidence.name, .key = writer.key, .state = state});
+    }
+    if (std::ranges::count(torn.writes, State::not_applied, &TornTransaction::Write::state) > 0)
+      report_.torn.push_back(std::move(torn));
+  }
+
+  Nodes& nodes_;
+  const topology::Keyspace& keyspace_;
+  std::map<PartitionId, Evidence> evidence_;
+  std::map<wire::TxnId, Partial> partial_;  // those of which a commit record has not been seen
+  TornReport report_;
+};
+
+}  // namespace
+
+TornReport find_torn(Nodes& nodes, const topology::Keyspace& keyspace, Duration limit) {
+  return TornSearch(nodes, keyspace).run(nodes.now() + limit);
+}
+
+}  // namespace rift::backup
