@@ -56,16 +56,23 @@ Result<void> read_request(Table& table, Experiment& experiment) {
   TRY(table.text("key", request.key));
   TRY(table.text("node", node));
   if (table.has("value")) TRY(table.text("value", request.value.emplace()));
+  TRY(table.text("to", request.to));
+  TRY(table.number("amount", request.amount, 1, 1e9));
   TRY(read_level_of(table, "level", request.value.has_value(), request.level));
   for (std::uint32_t n = 1; n <= experiment.nodes; ++n) {
     if (to_string(NodeId(n)) == node) request.node = NodeId(n);
   }
   if (request.node == NodeId()) return table.wrong(fmt::format("'node' must be one of n1 to n{}", experiment.nodes));
-  if (request.value && request.key.starts_with(load::traffic_key_prefix))
+  if (((request.value || request.is_transfer()) && request.key.starts_with(load::traffic_key_prefix)) ||
+      request.to.starts_with(load::traffic_key_prefix))
     return table.wrong("keys that start with lab/ belong to [[traffic]]; write another key");
   if (request.key.empty()) return table.wrong("'key' must not be empty");
   if (experiment.find(request.keyspace) == nullptr)
     return table.wrong(fmt::format("there is no keyspace '{}'", request.keyspace));
+  const bool may_transfer =
+      !request.value && request.to != request.key && experiment.find(request.keyspace)->mode == Mode::cp;
+  if ((table.has("to") || request.amount > 0) && !(may_transfer && request.is_transfer() && request.amount > 0))
+    return table.wrong("a transfer needs a cp keyspace, an 'amount', another key in 'to', and no 'value'");
   experiment.requests.emplace(at, std::move(request));
   return {};
 }

@@ -30,8 +30,7 @@ void TrafficPlayer::run_due(Time now) {
   if (!next_due()) return;
   for (; phase_ != experiment_.traffic.end() && Time(phase_->at) <= now; ++phase_) traffic_.set(phase_->settings, now);
   for (; request_ != experiment_.requests.end() && Time(request_->first) <= now; ++request_) {
-    const load::Action action = load::action_of(request_->second);
-    load::perform(action, store_, record(action.record, now));
+    load::perform(request_->second, store_, [&](const history::Operation& asked) { return record(asked, now); });
   }
   traffic_.run_due(now);
 }

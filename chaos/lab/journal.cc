@@ -150,6 +150,7 @@ std::string Journal::loads_text(Time zero, Time end) const {
     text += fmt::format("\n[[request]]\nat = {}\nkeyspace = \"{}\"\nnode = \"{}\"\nlevel = \"{}\"\nkey = {}\n",
                         seconds(at - zero), request.keyspace, to_string(request.node), name_of(request.level),
                         json_string(request.key));
+    if (request.is_transfer()) text += fmt::format("to = {}\namount = {}\n", json_string(request.to), request.amount);
     if (request.value) text += fmt::format("value = {}\n", json_string(*request.value));
   }
   return text;

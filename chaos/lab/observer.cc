@@ -103,9 +103,22 @@ void Observer::look_for_elections(std::map<NodeId, NodeStatus> statuses, Time no
   scene_.statuses.swap(statuses);
 }
 
+Cue Observer::direct_lesson(const SendSingle& send) {
+  if (scene_.desk.playing != transfer_lesson) return {};
+  if (!lesson_) {
+    auto made = TransferLesson::create(*options_.map->find(scene_.keyspaces.front().name));
+    if (!made) return {.error = made.error().detail, .fresh_starts = scene_.desk.fresh_starts};
+    lesson_ = std::move(*made);
+  }
+  Cue cue = lesson_->go_on(scene_, send);
+  cue.fresh_starts = scene_.desk.fresh_starts;
+  scene_.transfer = lesson_->transfer();
+  return cue;
+}
+
 void Observer::finish_lesson() {
   scene_.finished = scene_.desk.playing;
-  scene_.measured = measures_.sentences(scene_.finished, scene_);
+  scene_.measured = lesson_ ? lesson_->measured() : measures_.sentences(scene_.finished, scene_);
   if (!scene_.measured.empty()) return;
   for (const auto& keyspace : scene_.keyspaces) scene_.measured.push_back(service_in_words(scene_, keyspace));
 }
@@ -133,6 +146,8 @@ void Observer::take(Desk desk, Time now) {
   if (!is_fresh) return;
   begin_counting();
   measures_ = Measures();
+  lesson_.reset();
+  scene_.transfer.reset();
   scene_.finished.clear();
   scene_.measured.clear();
 }

@@ -4,6 +4,7 @@
 
 #include "chaos/lab/backoff.h"
 #include "chaos/lab/course/measures.h"
+#include "chaos/lab/course/transfer_lesson.h"
 #include "chaos/lab/loss_logs.h"
 #include "chaos/lab/scene.h"
 
@@ -34,6 +35,8 @@ class Observer {
   // For a caller that has the statuses at once when the situation changes. Those of the last look
   // lack the nodes that were stopped then, and so hide an election among them.
   void look_for_elections(std::map<NodeId, NodeStatus> statuses, Time now);
+  // Call it after look() and take(), and give the result to the operator.
+  Cue direct_lesson(const SendSingle& send);
   const Scene& scene() const { return scene_; }
 
  private:
@@ -53,6 +56,7 @@ class Observer {
   LossLogs loss_logs_;
   load::Traffic traffic_;
   Measures measures_;
+  std::optional<TransferLesson> lesson_;
   Backoff backoff_;
   Situation before_heal_;
   // The last election of each keyspace.

@@ -153,6 +153,10 @@ Result<Commands> Operator::play(experiment::Experiment experiment, Time now) {
   desk_.playing = experiment.name;
   desk_.played = {};
   desk_.length = experiment.length;
+  if (experiment.name == transfer_lesson) {
+    experiment.loads.clear();
+    experiment.steps.clear();
+  }
   play_ = Play{.experiment = std::move(experiment), .begin = {}, .settings = {}};
   return commands;
 }
@@ -173,16 +177,35 @@ Result<void> Operator::go_on(Play& play, Time now) {
   if (!over.empty()) TRY(heal(over, now));
   const auto& steps = play.experiment.steps;
   for (; play.next_step < steps.size() && steps[play.next_step].at <= at; ++play.next_step) {
-    const experiment::Step& step = steps[play.next_step];
-    const std::vector<std::string> before = own_troubles_;
-    const auto struck = strike(step, now);
+    const auto struck = play_step(play, steps[play.next_step], now);
     if (!struck && struck.error().code == Code::not_ready) return {};  // nobody leads yet
     TRY(struck);
-    for (const std::string& trouble : own_troubles_) {
-      if (std::ranges::count(before, trouble) == 0) play.ends.emplace(play.experiment.end_of(step), trouble);
-    }
   }
   return {};
+}
+
+Result<void> Operator::play_step(Play& play, const experiment::Step& step, Time now) {
+  const std::vector<std::string> before = own_troubles_;
+  TRY(strike(step, now));
+  for (const std::string& trouble : own_troubles_) {
+    if (std::ranges::count(before, trouble) == 0) play.ends.emplace(play.experiment.end_of(step), trouble);
+  }
+  return {};
+}
+
+void Operator::follow(const Cue& cue, Time now) {
+  if (!play_ || cue.fresh_starts != desk_.fresh_starts) return;
+  const auto followed = [&]() -> Result<void> {
+    if (!cue.error.empty()) return fail(Code::invalid, cue.error);
+    for (const fault::Fault& fault : cue.begins)
+      TRY(play_step(*play_, {.lasts = desk_.length, .where = {}, .text = {}, .repeated = {fault}}, now));
+    for (std::size_t i = 0; i < cue.ends && !play_->ends.empty(); ++i)
+      TRY(heal({play_->ends.extract(play_->ends.begin()).mapped()}, now));
+    return {};
+  }();
+  if (followed) return;
+  (void)heal_all(now);  // the page lists any fault that remains
+  desk_.error = "The experiment was aborted: " + followed.error().detail;
 }
 
 std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
@@ -200,7 +223,8 @@ std::string why_not_playable(const experiment::Experiment& experiment, std::size
     const auto promises = [](const auto& it) {
       return std::tie(it.mode, it.copies, it.atomic, it.sloppy, it.wall_clock, it.merge, it.grace, it.leader_region);
     };
-    if (found == keyspaces.end() || promises(*found) != promises(wanted))
+    if (found == keyspaces.end() || promises(*found) != promises(wanted) ||
+        (experiment.name == transfer_lesson && found->partitions != wanted.partitions))
       return fmt::format(
           "the experiment needs the keyspace {}, which is missing from this cluster or has different settings",
           wanted.name);

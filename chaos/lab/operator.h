@@ -31,6 +31,18 @@ struct Desk {
   Rerun rerun{};
 };
 
+// The lab plays this lesson by cues (course/transfer_lesson.h), without its load and steps.
+constexpr std::string_view transfer_lesson = "lesson-transfer";
+
+// What that lesson asks of the operator, once it has seen a certain state.
+struct Cue {
+  std::vector<fault::Fault> begins{};
+  std::size_t ends = 0;            // then so many of its faults end, the oldest first
+  std::string error{};             // why it must be aborted
+  std::uint64_t fresh_starts = 0;  // of the desk that it has seen
+  bool empty() const { return begins.empty() && ends == 0 && error.empty(); }
+};
+
 class Operator {
  public:
   struct Options {
@@ -54,6 +66,7 @@ class Operator {
   Result<Commands> heal_all(Time now);
   Result<Commands> start_again(Time now);  // also forgets the counts, the journal and the settings
   Result<Commands> play(experiment::Experiment experiment, Time now);
+  void follow(const Cue& cue, Time now);
   void set(Settings settings, Time now);
   // Fails if the keyspace, which must exist, does not offer the level.
   Result<void> check_level(const std::string& keyspace, Level level) const;
@@ -73,6 +86,7 @@ class Operator {
   Result<void> look(Time now);
   void end_play(Time now);
   Result<void> go_on(Play& play, Time now);
+  Result<void> play_step(Play& play, const experiment::Step& step, Time now);
   fault::Facts facts() const;
 
   Options options_;

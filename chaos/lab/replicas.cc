@@ -1,5 +1,7 @@
 #include "chaos/lab/replicas.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
@@ -21,6 +23,7 @@ bool is_older(const Version& a, const Version& b) {
 }
 
 constexpr std::size_t values_shown_max = 32;
+constexpr std::uint32_t partitions_shown_max = 4;
 
 Version version_of(const Copy& copy) { return copy.view ? copy.view->version : Version{}; }
 
@@ -62,6 +65,10 @@ std::string quoted_values(const Response& read) {
 std::string response_in_words(const load::SingleRequest& request, const Response& response) {
   if (response.outcome != Outcome::done)
     return (response.outcome == Outcome::unknown ? "Unknown: " : "Not done: ") + report::printable(response.why);
+  if (request.is_transfer() && response.results && response.results->items.size() == 2)
+    return fmt::format("Done: {} has {}, and {} has {}.", request.key,
+                       report::printable(response.results->items[0].value.view()), request.to,
+                       report::printable(response.results->items[1].value.view()));
   if (request.value) return "Done: acknowledged by " + report::listed(response.receipt.acknowledged_by) + ".";
   return fmt::format("{} returned: {}", to_string(request.node),
                      response.found ? quoted_values(response) : "there is no such key.");
@@ -76,9 +83,17 @@ std::string copies_json(const std::vector<Copy>& all, const topology::Keyspace& 
 }
 
 std::string replicas_json(const Scene& scene, NodeId node, const ReadRows& read_rows) {
-  json replicas = json::array();
+  std::vector<std::pair<std::string, const ReplicaStatus*>> shown;  // with their titles
   for (const topology::KeyspaceSpec& keyspace : scene.keyspaces) {
-    const ReplicaStatus* replica = scene.replica(keyspace.name, node);
+    const std::uint32_t count =
+        keyspace.mode == Mode::cp ? std::clamp(keyspace.partitions, 1U, partitions_shown_max) : 1;
+    for (std::uint32_t i = 0; i < count; ++i) {
+      const std::string name = fmt::format("{}/{}", keyspace.name, i);
+      shown.emplace_back(count > 1 ? name : keyspace.name, scene.replica_of(name, node));
+    }
+  }
+  json replicas = json::array();
+  for (const auto& [title, replica] : shown) {
     if (replica == nullptr) continue;
     const ReplicaRows rows = read_rows ? read_rows(*replica) : ReplicaRows();
     json log = json::array();
@@ -87,8 +102,9 @@ std::string replicas_json(const Scene& scene, NodeId node, const ReadRows& read_
     json hints = json::array();
     for (const auto& [owner, key] : rows.hints)
       hints.push_back({{"owner", to_string(owner)}, {"key", report::printable(key)}});
-    replicas.push_back({{"keyspace", keyspace.name},
-                        {"mode", to_string(keyspace.mode)},
+    replicas.push_back({{"keyspace", title},
+                        {"mode", to_string(replica->mode)},
+                        {"intents", counter(*replica, "intents")},
                         {"role", to_string(replica->role)},
                         {"term", replica->term.value()},
                         {"commit", replica->commit.value()},

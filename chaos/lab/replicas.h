@@ -18,6 +18,14 @@ struct Copy {
 
 std::string copies_json(const std::vector<Copy>& all, const topology::Keyspace& keyspace);
 
+// The transactions of a cp partition, on the running replica that has applied most.
+struct Intents {
+  NodeId node{};
+  LogIndex applied{};
+  bool has_locks = false;
+  std::uint64_t commits = 0;
+};
+
 // The part of a replica that its status does not tell. Only the simulator can read it.
 struct ReplicaRows {
   struct Entry {
@@ -29,7 +37,7 @@ struct ReplicaRows {
   std::vector<std::pair<NodeId, std::string>> hints;  // the first ones: owner and key
 };
 using ReadRows = std::function<ReplicaRows(const ReplicaStatus&)>;
-// Shows the first partition of each keyspace.
+// Shows the first partition of each ap keyspace, and the first four of each cp keyspace.
 std::string replicas_json(const Scene& scene, NodeId node, const ReadRows& read_rows = nullptr);
 
 }  // namespace rift::chaos::lab

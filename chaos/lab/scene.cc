@@ -149,9 +149,13 @@ std::string service_since(const Scene& scene, const topology::KeyspaceSpec& spec
 }  // namespace
 
 const ReplicaStatus* Scene::replica(const std::string& keyspace, NodeId node) const {
+  return replica_of(keyspace + "/0", node);
+}
+
+const ReplicaStatus* Scene::replica_of(const std::string& partition, NodeId node) const {
   const auto status = statuses.find(node);
   if (status == statuses.end()) return nullptr;
-  const auto found = std::ranges::find(status->second.replicas, keyspace + "/0", &ReplicaStatus::name);
+  const auto found = std::ranges::find(status->second.replicas, partition, &ReplicaStatus::name);
   return found != status->second.replicas.end() ? &*found : nullptr;
 }
 

@@ -7,6 +7,7 @@
 #include "chaos/lab/lanes.h"
 #include "chaos/lab/operator.h"
 #include "chaos/lab/response_times.h"
+#include "chaos/lab/transfer.h"
 #include "kv/admin.h"
 
 namespace rift::chaos::lab {
@@ -39,12 +40,14 @@ struct Scene {
   std::string finished{};               // the lesson that has run to its end; empty: none
   std::vector<std::string> measured{};  // in that lesson
   double load_share = 1;                // below 1: the machine is busy, and the load has backed off
+  std::optional<Transfer> transfer{};   // that is followed, or that the lesson sends
 
   std::uint64_t checked = 0;  // answers of cp keyspaces
   std::string wrong{};        // the first that was wrong; empty: none
 
   // The replica of the keyspace's first partition on this node; null if it is not known.
   const ReplicaStatus* replica(const std::string& keyspace, NodeId node) const;
+  const ReplicaStatus* replica_of(const std::string& partition, NodeId node) const;  // "bank/1"
   std::optional<NodeId> leader(const std::string& keyspace) const;
   std::map<std::string, NodeId> leaders() const;  // by keyspace
   // The nodes that can reach a quorum of a cp keyspace, if none of them has a leader that can too.

@@ -114,6 +114,7 @@ json lane_json(const Scene& scene, const topology::KeyspaceSpec& keyspace) {
   const Levels& levels = scene.desk.settings.levels.at(keyspace.name);
   return {{"keyspace", keyspace.name},
           {"mode", to_string(keyspace.mode)},
+          {"partitions", keyspace.partitions},
           {"merge", to_string(keyspace.merge)},
           {"service", service_in_words(scene, keyspace)},
           {"rows", rows},
@@ -138,6 +139,22 @@ json lost_json(const LostWrite& lost) {
           {"what", explain(lost).sentence}};
 }
 
+json transfer_json(const Scene& scene) {
+  if (!scene.transfer) return {};
+  const auto account_json = [&](const Transfer::Account& account) {
+    const AccountState state = state_of(account, scene);
+    return json{{"key", account.key},
+                {"partition", account.partition},
+                {"owners", names(account.owners)},
+                {"locked", names(state.locked)},
+                {"leader", state.leader != NodeId() ? to_string(state.leader) : ""},
+                {"has_quorum", state.has_quorum}};
+  };
+  return {{"accounts", list_of(std::array{scene.transfer->from, scene.transfer->to}, account_json)},
+          {"story", scene.transfer->story},
+          {"trace", scene.transfer->trace}};
+}
+
 }  // namespace
 
 std::string to_json(const Scene& scene) {
@@ -154,6 +171,7 @@ std::string to_json(const Scene& scene) {
        {"busy", busy_in_words(scene)},
        {"finished", {{"name", scene.finished}, {"measured", scene.measured}}},
        {"error", desk.error},
+       {"transfer", transfer_json(scene)},
        {"nodes", list_of(desk.situation.nodes, [&](NodeId node) { return node_json(scene, node); })},
        {"sides", list_of(desk.situation.sides(), names)},
        {"troubles", list_of(desk.situation.troubles, [&](const Trouble& it) { return trouble_json(it, geography); })},

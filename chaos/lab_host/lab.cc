@@ -126,7 +126,10 @@ class Lab::Impl {
       operator_->tick(clock_.now());
       Desk desk = operator_->desk();
       desk.rerun = rerun_->state(clock_.now());
-      observer_mail_.post([this, desk]() mutable { observer_->take(std::move(desk), clock_.now()); });
+      observer_mail_.post([this, desk]() mutable {
+        observer_->take(std::move(desk), clock_.now());
+        direct_lesson();
+      });
       for (Task& task : operator_mail_.take(scene_period)) task();
     }
     if (const auto cleaned = options_.is_guest ? operator_->clean_up(clock_.now()) : Commands(); !cleaned)
@@ -136,8 +139,18 @@ class Lab::Impl {
     operator_.reset();
   }
 
+  void direct_lesson() {
+    const Cue cue = observer_->direct_lesson([this](const load::SingleRequest& request, const auto& done) {
+      load::perform(request, *store_, [&](const history::Operation&) {
+        return [done](const auto&, const auto&, const Response& response) { done(response); };
+      });
+    });
+    if (!cue.empty()) operator_mail_.post([this, cue] { operator_->follow(cue, clock_.now()); });
+  }
+
   void show() {
     observer_->look(watch_->statuses(), clock_.now());
+    direct_lesson();
     const Scene& scene = observer_->scene();
     site_->publish(to_json(scene));
     const std::map<std::string, NodeId> leaders = scene.leaders();

@@ -11,6 +11,7 @@ constexpr std::uint32_t shared_keys = 8;
 constexpr std::uint64_t operations_per_cart = 16;
 // If this process has stood still, the operations of that time are left out.
 constexpr Duration lag_max = std::chrono::milliseconds(100);
+constexpr Duration single_transfer_timeout = std::chrono::seconds(3);  // for three commits
 
 std::vector<Workload> workloads_of(const topology::KeyspaceSpec& keyspace) {
   if (const auto only = workload_of(keyspace.merge)) return {*only};
@@ -29,12 +30,35 @@ TrafficSettings default_traffic(const std::vector<topology::KeyspaceSpec>& keysp
   return settings;
 }
 
-Action action_of(const SingleRequest& request) {
+void perform(const SingleRequest& request, Store& store,
+             const std::function<ActionDone(const history::Operation&)>& on_begin) {
   const Clients shape{.keyspace = request.keyspace, .level = request.level};
   caller::Operation operation = request_of(shape, request.value ? Verb::put : Verb::get, request.key);
   if (request.value) operation.value = Bytes(*request.value);
   const Client client{.id = traffic_clients / 2 + request.node.value(), .node = request.node, .rng = Rng(0)};
-  return single(shape, client, std::move(operation));
+  if (!request.is_transfer()) {
+    const Action action = single(shape, client, std::move(operation));
+    return perform(action, store, on_begin(action.record));
+  }
+  operation.verb = Verb::txn;
+  operation.deadline = single_transfer_timeout;
+  operation.tracing = Tracing{.explains = true};
+  std::vector<std::pair<history::Operation, ActionDone>> halves;
+  for (const auto& [key, delta] : {std::pair(request.key, -request.amount), std::pair(request.to, request.amount)}) {
+    operation.operands.ensure().then_steps.push_back({.verb = Verb::increment, .key = Bytes(key), .delta = delta});
+    history::Operation half = single(shape, client, request_of(shape, Verb::increment, key)).record;
+    half.amount = delta;
+    halves.emplace_back(half, on_begin(half));
+  }
+  store.submit({client.id, client.node, operation}, [halves, operation](const Response& response, Time now) {
+    for (auto [half, done] : halves) {
+      history::note_outcome(half, response);
+      half.version = {};  // the response has that of one partition only
+      half.revision = 0;
+      half.complete = now;
+      done(half, operation, response);
+    }
+  });
 }
 
 void perform(Action action, Store& store, ActionDone done) {

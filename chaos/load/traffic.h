@@ -33,20 +33,26 @@ struct TrafficSettings {
 };
 TrafficSettings default_traffic(const std::vector<topology::KeyspaceSpec>& keyspaces);
 
-// One get or put that a person has asked for.
+// One get, put or transfer that a person has asked for.
 struct SingleRequest {
   std::string keyspace;
   std::string key;
   NodeId node;
   Level level = Level::unspecified;
   std::optional<std::string> value{};  // nothing: a get
+  // A transfer is a txn that moves `amount` from `key` to this key.
+  std::string to{};
+  std::int64_t amount = 0;
+  bool is_transfer() const { return !to.empty(); }
 };
-Action action_of(const SingleRequest& request);
 
 // Gets the complete record, the last request of the action and the response to it.
 using ActionDone = std::function<void(const history::Operation&, const caller::Operation&, const Response&)>;
 // Sends the requests of the action, one after the other. All go to the key of its record.
 void perform(Action action, Store& store, ActionDone done);
+// Calls `on_begin` with each record of the request: a transfer counts as two increments.
+void perform(const SingleRequest& request, Store& store,
+             const std::function<ActionDone(const history::Operation&)>& on_begin);
 
 class Traffic {
  public:

@@ -72,12 +72,13 @@ test("on a phone, each lesson's outcome and both keyspaces are on one screen", a
     const lesson = await page.locator("#lesson-name").inputValue();
     await page.locator("#choices button").first().click();
     await page.locator("#lesson-progress").waitFor();
-    await assertIsOnScreen(/isolated leader/.test(lesson) ? "#logs" : "#lanes", lesson);
+    const evidence = /transfer/.test(lesson) ? "#transfer" : "#lanes";
+    await assertIsOnScreen(/isolated leader/.test(lesson) ? "#logs" : evidence, lesson);
     await shows(page, "#outcome", /Measured: /);
     await shows(page, "#run", /Play/);
     await settled(page);
-    if (/isolated leader|Hinted/.test(lesson)) await inspect(page, `screens-phone-${parseInt(lesson)}`);
-    for (const selector of ["#outcome", "#lanes"]) await assertIsOnScreen(selector, lesson);
+    if (/isolated leader|Hinted|transfer/.test(lesson)) await inspect(page, `screens-phone-${parseInt(lesson)}`);
+    for (const selector of ["#outcome", evidence]) await assertIsOnScreen(selector, lesson);
     await press(page, "Next lesson");
   }
   await close();

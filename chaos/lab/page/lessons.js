@@ -20,7 +20,7 @@ let scene;
 
 /**
  * A phone has no room for the question beside its evidence.
- * @param {"lanes" | "raft"} id
+ * @param {"lanes" | "raft" | "transfer"} id
  */
 function reveal(id) {
   if (matchMedia("(max-width: 600px)").matches) byId(id).scrollIntoView({ block: id === "raft" ? "start" : "end" });
@@ -61,7 +61,7 @@ function paint() {
     const isChosen = i === attempt?.choice;
     set(choice, { "aria-pressed": String(isChosen), class: !isFinished ? "" : i === lesson.right ? "right" : isChosen ? "mistaken" : "" });
   });
-  const advice = isPlaying ? "Watch the cluster, and what the clients of each node get."
+  const advice = isPlaying ? `Watch the cluster, and ${scene.transfer ? "the locks" : "what the clients of each node get"}.`
     : attempt?.hasBegun ? "The lesson was interrupted. Choose again." : "Make a prediction. The cluster then tries it out.";
   fill(byId("outcome"), isFinished ? [finished, attempt] : advice,
        () => (isFinished ? outcomeOf(lesson, finished.measured) : [html("p", { class: "quiet" }, advice)]));
@@ -97,7 +97,7 @@ export function showLesson(next, hasJumped) {
   scene = next;
   paint();
   const isAboutLogs = next.playing.name !== "" && byId("raft-logs").offsetParent !== null;
-  if (hasBegunOrEnded) reveal(isAboutLogs ? "raft" : "lanes");
+  if (hasBegunOrEnded) reveal(isAboutLogs ? "raft" : next.transfer ? "transfer" : "lanes");
 }
 
 export async function setUpLessons() {

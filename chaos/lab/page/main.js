@@ -16,6 +16,7 @@ import { showNode } from "./node.js";
 import { showRaft } from "./raft.js";
 import { showRegions } from "./regions.js";
 import { setUpTime, showTime } from "./timeline.js";
+import { showTransfer } from "./transfer.js";
 import { showView } from "./views.js";
 import { showWhy } from "./why.js";
 
@@ -44,7 +45,8 @@ function show(scene, hasJumped = false) {
     document.body.classList.add("ready");
   }
   for (const id of /** @type {const} */ (["title", "error", "busy"])) setText(byId(id), scene[id]);
-  for (const part of [showControls, showMap, showRegions, showLanes, showWhy, showMessages, showFollow, showNode, showRaft]) part(scene);
+  for (const part of [showControls, showMap, showRegions, showLanes, showWhy, showMessages, showFollow, showNode, showRaft, showTransfer])
+    part(scene);
   if (hasJumped) tell("");
   showLesson(scene, hasJumped);
   if (!sim) return;

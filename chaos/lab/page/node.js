@@ -21,8 +21,9 @@ function tableOf(heads, rows) {
 }
 
 /** @param {Replica} replica */
-const logOf = ({ role, term, commit, last, log }) => [
+const logOf = ({ role, term, commit, last, intents, log }) => [
   html("p", {}, `${role.replace("_", "-")} in term ${term} · commit index ${grouped(commit)} of ${grouped(last)}`),
+  intents > 0 ? html("p", { class: "bad" }, `${counted(intents, "transaction has", "transactions have")} locked keys here`) : "",
   tableOf(["index", "term", "entry", "committed"],
           log.slice(-rowsMax).map((it) => [grouped(it.index), String(it.term), it.words, it.index <= commit ? "yes" : "not yet"])),
 ];

@@ -53,7 +53,7 @@ function drawingOf({ mode, steps }, nodes) {
  * @param {string[]} nodes
  */
 export function diagramOf(trail, nodes) {
-  const label = `Sequence diagram of the write to ${trail.keyspace}`;
+  const label = `Sequence diagram of the ${trail.is_transfer ? "transfer in" : "write to"} ${trail.keyspace}`;
   const viewBox = `0 ${namesHeight} ${width} ${(trail.steps.length + 0.5) * rowHeight}`;
   return [svg("svg", { viewBox: `0 0 ${width} ${namesHeight}`, "aria-hidden": "true" }, namesOf(nodes)),
           svg("svg", { viewBox, role: "img", "aria-label": label }, drawingOf(trail, nodes))];
@@ -70,7 +70,7 @@ export function diagramFileOf(trails, nodes) {
     const top = height + 50;
     height = top + yOf(trail.steps.length);
     return svg("g", { transform: `translate(16 ${top})` },
-      svg("text", { y: -16, "font-size": 16, "font-weight": 700 }, `${trail.mode.toUpperCase()}: one write to ${trail.keyspace}`),
+      svg("text", { y: -16, "font-size": 16, "font-weight": 700 }, `${trail.mode.toUpperCase()}: one ${trail.is_transfer ? "transfer in" : "write to"} ${trail.keyspace}`),
       namesOf(nodes), drawingOf(trail, nodes),
       ...trail.steps.map(({ words }, row) => svg("text", { x: width + 16, y: yOf(row) + 4, "font-size": 12 }, words)));
   });

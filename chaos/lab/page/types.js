@@ -21,6 +21,7 @@
  * @property {string} keyspace
  * @property {"cp" | "ap"} mode
  * @property {string} merge
+ * @property {number} partitions
  * @property {string} read
  * @property {string} write
  * @property {string[]} levels that it offers
@@ -50,6 +51,7 @@
  * @property {number} steps
  * @property {{name: string, at: number, length: number}} playing
  * @property {{name: string, measured: string[]}} finished the completed lesson; no name: none
+ * @property {Transfer | null} transfer that is followed, or that a lesson sends
  * @property {Simulated} [sim] absent on real processes
  * @property {{running: boolean, at: number, length: number, report: boolean, error: string}} rerun
  */
@@ -58,6 +60,11 @@
  *            reason: string, moral: string, keyspace: string, key: string}} Why
  */
 /** @typedef {{name: string, title: string, question: string, choices: string[], right: number, answer: string}} Lesson */
+/**
+ * `locked` lists the replicas that hold an intent. `trace` has the coordinator's steps.
+ * @typedef {{key: string, partition: string, owners: string[], locked: string[], leader: string, has_quorum: boolean}} Account
+ * @typedef {{accounts: Account[], story: string[], trace: string[]}} Transfer
+ */
 /** @typedef {{node: string, holds: string, written: string, hints: string, wins: boolean}} Copy */
 
 /**
@@ -122,12 +129,12 @@
  */
 /**
  * In a step, `from` and `to` are nodes or "client". They are equal for what a node does by itself.
- * @typedef {{keyspace: string, mode: "cp" | "ap", steps: Message[]}} Trail
+ * @typedef {{keyspace: string, mode: "cp" | "ap", is_transfer: boolean, steps: Message[]}} Trail
  */
 /**
  * One replica of a node. `log` has the last entries (cp), `hints` the first ones (ap).
  * @typedef {{keyspace: string, mode: "cp" | "ap", role: string, term: number, commit: number,
- *            last: number, log: {index: number, term: number, words: string}[],
+ *            last: number, intents: number, log: {index: number, term: number, words: string}[],
  *            hint_count: number, hints: {owner: string, key: string}[]}} Replica
  */
 /** @typedef {{name: string, needs: string, merges: string[]}} UseCase */

@@ -3,6 +3,7 @@
 #include "ap/storage/states.h"
 #include "base/limits.h"
 #include "chaos/lab/sim/message.h"
+#include "cp/replica.h"
 #include "cp/storage/space.h"
 #include "history/record.h"
 #include "wire/keys.h"
@@ -62,6 +63,19 @@ std::vector<Copy> DiskReader::copies(const topology::Keyspace& keyspace, const s
   }
   std::ranges::sort(all, {}, &Copy::node);
   return all;
+}
+
+Intents DiskReader::intents(const topology::Partition& partition) {
+  Intents newest;
+  for (const NodeId owner : partition.owners) {
+    if (!cluster_.node(owner).is_up()) continue;
+    cluster_.node(owner).node().visit([&](const Replica& replica) {
+      const auto* it = dynamic_cast<const cp::CpReplica*>(&replica);
+      if (it != nullptr && it->applied().index > newest.applied && it->standing().partition == partition.id)
+        newest = {owner, it->applied().index, it->txns().has_locks(), it->applied().txn_commits};
+    });
+  }
+  return newest;
 }
 
 Result<ReplicaRows> DiskReader::rows(NodeId node, const ReplicaStatus& replica) {

@@ -15,6 +15,7 @@ class DiskReader final : public load::Store {
   void submit(const load::Ask& ask, Done done) override;
   std::vector<Copy> copies(const topology::Keyspace& keyspace, const std::string& key);
   Result<ReplicaRows> rows(NodeId node, const ReplicaStatus& replica);
+  Intents intents(const topology::Partition& partition);  // from the memory of the nodes
 
  private:
   Result<Response> read(NodeId node, const topology::Keyspace& keyspace, ByteView key);

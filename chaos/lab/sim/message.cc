@@ -1,11 +1,13 @@
 #include "chaos/lab/sim/message.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/text.h"
 #include "chaos/report/words.h"
 #include "kv/latencies.h"
-#include "wire/records.h"
+#include "wire/two_phase.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -14,10 +16,40 @@ std::string key_words(ByteView key) { return report::printable(key, 40); }
 
 std::string_view verb_words(Verb verb) { return verb == Verb::cas ? "conditional put" : name_of(verb); }
 
+wire::TxnMessage txn_message_in(const Bytes& value) {
+  return wire::decode_txn_message(value).value_or(wire::TxnMessage());
+}
+
+// Its name, and what it asks a partition to do.
+std::pair<std::string_view, std::string_view> phase_words(const wire::TxnMessage& message) {
+  switch (message.phase) {
+    case wire::TxnPhase::prepare:
+      return {"prepare", "to lock its keys and vote"};
+    case wire::TxnPhase::decide:
+      return {"decide", "to commit the transaction: it has all votes"};
+    case wire::TxnPhase::finish:
+      if (message.branch == wire::TxnBranch::none) return {"release", "to drop its intent and unlock"};
+      return {"finish", "to apply its intent and unlock"};
+    case wire::TxnPhase::inquire:
+      return {"inquire", "for the decision, because a lock is overdue"};
+    case wire::TxnPhase::forget:
+      break;
+  }
+  return {"forget", "to delete the decision, which every participant has applied"};
+}
+
+std::string command_words(const wire::Command& command) {
+  if (command.verb != Verb::two_phase) return fmt::format("{} {}", verb_words(command.verb), key_words(command.key));
+  std::string words(phase_words(txn_message_in(command.value)).first);
+  if (command.operands && !command.operands->then_steps.empty())
+    words += " " + key_words(command.operands->then_steps.front().key);
+  return words;
+}
+
 // Visits a message. In the sentences, {0} is the sender and {1} the receiver.
 class Narration {
  public:
-  explicit Narration(fault::Link link) : from_(to_string(link.from)), to_(to_string(link.to)) {}
+  explicit Narration(fault::Link link) : link_(link), from_(to_string(link.from)), to_(to_string(link.to)) {}
 
   Gist operator()(const raft::Message& m) const { return std::visit(*this, m); }
   Gist operator()(const raft::PreVote& m) const {
@@ -48,6 +80,9 @@ class Narration {
     if (first.kind == raft::EntryKind::noop && first.term == m.term)
       return {notable, "append", "new leader",
               say("{0} has won term {2}, and sends its first log entry to {1}.", m.term.value())};
+    if (m.entries.size() == 1 && !phase_in(first).empty())
+      return {of_load, "append", "append",
+              say("The leader {0} sends log entry {2} ({3}) to {1}.", first.index.value(), in_words(first))};
     if (m.entries.size() == 1)
       return {of_load, "append", "append", say("The leader {0} sends log entry {2} to {1}.", first.index.value())};
     return {of_load, "append", "append",
@@ -140,6 +175,7 @@ class Narration {
   }
 
   Gist operator()(const wire::Forward& m) const {
+    if (m.request.verb == Verb::two_phase) return gist_of_phase(m.request, m.request.keyspace, link_);
     return {of_load, "request", "forward",
             say("{0} cannot serve the {2} of {3} itself, and forwards it to {1}.", verb_words(m.request.verb),
                 key_words(m.request.key))};
@@ -167,6 +203,7 @@ class Narration {
     return fmt::format(sentence, from_, to_, more...);
   }
 
+  fault::Link link_;
   std::string from_;
   std::string to_;
 };
@@ -177,12 +214,45 @@ Gist gist_of(const wire::CpMessage& message, fault::Link link) { return std::vis
 Gist gist_of(const wire::ApMessage& message, fault::Link link) { return std::visit(Narration(link), message); }
 Gist gist_of(const wire::NodeMessage& message, fault::Link link) { return std::visit(Narration(link), message); }
 
+Gist gist_of_phase(const Request& request, const std::string& partition, fault::Link link) {
+  const auto [name, deed] = phase_words(txn_message_in(request.value));
+  return {Layer::notable, "request", name,
+          fmt::format("{} asks {} on {} {}.", to_string(link.from), partition, to_string(link.to), deed)};
+}
+
+Gist gist_of_reply(const Request& request, const Response& reply, const std::string& partition, fault::Link link) {
+  const auto say = [&](std::string_view label, const std::string& news) {
+    return Gist{Layer::notable, "ack", label,
+                fmt::format("{} tells {} that {} {}.", to_string(link.from), to_string(link.to), partition, news)};
+  };
+  if (reply.code == Code::not_leader) return say("redirect", "has another leader");
+  const auto content = wire::decode_txn_reply(reply.value);
+  if (reply.code != Code::ok || !content)
+    return say("failed", "could not complete the step: " + report::printable(reply.why));
+  const wire::TxnPhase phase = txn_message_in(request.value).phase;
+  if (phase == wire::TxnPhase::prepare) return say("prepared", "has locked its keys. This is its vote");
+  if (phase == wire::TxnPhase::finish) return say("finished", "has unlocked its keys");
+  if (phase == wire::TxnPhase::forget) return say("forgotten", "has deleted the decision");
+  return content->is_committed ? say("committed", "has committed the transaction")
+                               : say("aborted", "has aborted the attempt");
+}
+
+std::string_view phase_in(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::command) return {};
+  for (const wire::Command& command : wire::decode_commands(entry.payload).value_or(std::vector<wire::Command>())) {
+    if (command.verb == Verb::two_phase) return phase_words(txn_message_in(command.value)).first;
+  }
+  return {};
+}
+
 std::string in_words(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::noop) return "no-op";
   if (entry.kind == raft::EntryKind::config) return "membership change";
   const auto commands = wire::decode_commands(entry.payload);
-  if (!commands || commands->empty() || is_internal(commands->front().verb)) return "maintenance";
-  return fmt::format("{} {}{}", verb_words(commands->front().verb), key_words(commands->front().key),
+  if (!commands || commands->empty()) return "maintenance";
+  const auto step = std::ranges::find(*commands, Verb::two_phase, &wire::Command::verb);
+  if (step == commands->end() && is_internal(commands->front().verb)) return "maintenance";
+  return fmt::format("{}{}", command_words(step != commands->end() ? *step : commands->front()),
                      commands->size() > 1 ? fmt::format(" and {} more", commands->size() - 1) : "");
 }
 

@@ -27,7 +27,8 @@ struct Message {
   Time sent{};
   Time ends{};  // when it arrives, or is dropped
   bool is_dropped = false;
-  const topology::Keyspace* keyspace = nullptr;  // null: it is for the node itself
+  const topology::Keyspace* keyspace = nullptr;    // null: it is for the node itself
+  const topology::Partition* partition = nullptr;  // of that keyspace, between its replicas
   Gist gist{};
   std::size_t count = 1;  // of messages with this label that travel together
 };
@@ -35,7 +36,11 @@ struct Message {
 Gist gist_of(const wire::CpMessage& message, fault::Link link);
 Gist gist_of(const wire::ApMessage& message, fault::Link link);
 Gist gist_of(const wire::NodeMessage& message, fault::Link link);
-std::string in_words(const raft::Entry& entry);  // "put my-cart"
+// A request with Verb::two_phase to this partition, and the reply to it.
+Gist gist_of_phase(const Request& request, const std::string& partition, fault::Link link);
+Gist gist_of_reply(const Request& request, const Response& reply, const std::string& partition, fault::Link link);
+std::string_view phase_in(const raft::Entry& entry);  // "prepare"; empty: no step of a transaction
+std::string in_words(const raft::Entry& entry);       // "put my-cart"
 std::string in_words(const Message& message);
 
 }  // namespace rift::chaos::lab

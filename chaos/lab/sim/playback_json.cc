@@ -29,7 +29,10 @@ json trail_json(const Trail& trail, Time now) {
   for (const auto& [ends, step] : trail.steps()) {
     if (ends <= now) steps.push_back(message_json(step));
   }
-  return {{"keyspace", trail.keyspace().name}, {"mode", to_string(trail.keyspace().mode)}, {"steps", steps}};
+  return {{"keyspace", trail.keyspace().name},
+          {"mode", to_string(trail.keyspace().mode)},
+          {"is_transfer", trail.request().is_transfer()},
+          {"steps", steps}};
 }
 
 json branch_json(const Link& link) {

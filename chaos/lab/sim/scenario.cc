@@ -39,6 +39,7 @@ Result<Link> read_link(const Body& body, const Scenario& defaults) {
   if (scenario.has_regions != defaults.has_regions)
     scenario.nodes = scenario.has_regions ? world_nodes : Scenario().nodes;
   if (body.has("nodes")) scenario.nodes = static_cast<std::uint32_t>(TRY(body.number("nodes", 3, 9)));
+  scenario.is_sharded = body.flag("sharded");
   if (body.has("lesson")) scenario.lesson = TRY(body.text("lesson"));
   if (body.has("digest")) link.digest = TRY(body.text("digest"));
   if (body.has("at")) link.at = TRY(time_in(body, "at"));
@@ -62,8 +63,9 @@ std::string to_json(const Link& link) {
   for (const auto& [at, call, body] : scenario.actions)
     actions += fmt::format(R"({}{{"at":{},{}:{}}})", actions.empty() ? "" : ",", microseconds_of(at), json_string(call),
                            body.dump());
-  return fmt::format(R"({{"seed":{},"nodes":{},{}"lesson":{},"at":{},"digest":{},"actions":[{}]}})", scenario.seed,
-                     scenario.nodes, scenario.has_regions ? R"("regions":true,)" : "", json_string(scenario.lesson),
+  return fmt::format(R"({{"seed":{},"nodes":{},{}{}"lesson":{},"at":{},"digest":{},"actions":[{}]}})", scenario.seed,
+                     scenario.nodes, scenario.has_regions ? R"("regions":true,)" : "",
+                     scenario.is_sharded ? R"("sharded":true,)" : "", json_string(scenario.lesson),
                      microseconds_of(link.at), json_string(link.digest), actions);
 }
 
@@ -73,7 +75,8 @@ std::string in_words(const Scenario::Action& action) {
   if (action.call == "strike") return fmt::format("{} {}", field("action"), field("where"));
   if (action.call == "heal") return "heal";
   if (action.call == "split-vote") return "split the vote";
-  if (action.call == "follow") return "follow a write via " + field("node");
+  if (action.call == "follow")
+    return fmt::format("follow a {} via {}", body.flag("transfer") ? "transfer" : "write", field("node"));
   if (action.call == "key") return fmt::format("{} {}", body.has("value") ? "write" : "read", field("key"));
   return body.has("keyspace") ? "change the level of " + field("keyspace") : "change the load";
 }

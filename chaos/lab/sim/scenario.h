@@ -20,6 +20,7 @@ struct Scenario {
   std::uint32_t seed = 1;
   std::uint32_t nodes = 5;
   bool has_regions = false;  // those of lab_world()
+  bool is_sharded = false;   // bank has two partitions with three replicas each
   std::string lesson{};      // gives the cluster, and is played from time 0; empty: none
   std::vector<Action> actions{};
 };

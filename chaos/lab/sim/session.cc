@@ -109,6 +109,10 @@ class Session::Impl {
     } else {
       wanted.file =
           TRY(default_cluster(scenario.nodes, scenario.has_regions ? lab_world(scenario.nodes) : fault::Geography()));
+      if (scenario.is_sharded) {
+        wanted.file.keyspaces.front().partitions = 2;
+        wanted.file.keyspaces.front().copies = 3;
+      }
     }
     wanted.settings = load::default_traffic(wanted.file.keyspaces);
     return wanted;

@@ -13,8 +13,6 @@ namespace {
 
 constexpr Duration look_period = std::chrono::milliseconds(250);
 constexpr std::size_t recent_operations_max = 5000;
-// Longer than the timeout of a request.
-constexpr Duration time_to_quiet = std::chrono::milliseconds(1200);
 
 std::vector<topology::KeyspaceSpec> cp_first(std::vector<topology::KeyspaceSpec> keyspaces) {
   std::stable_partition(keyspaces.begin(), keyspaces.end(), [](const auto& it) { return it.mode == Mode::cp; });
@@ -108,11 +106,14 @@ Time Simulation::next_event() const {
 void Simulation::pass(Time until) {
   while (now() < until) {
     const Time due = std::min(until, observer_.run_due(now()));
-    const bool is_following = !std::ranges::all_of(wiretap_.trails, &Trail::is_answered);
+    const bool is_following = std::ranges::any_of(wiretap_.trails, &Trail::is_open);
     system_->run_until(is_following ? std::min(due, next_event()) : due);
     if (!is_following) continue;
     for (Trail& trail : wiretap_.trails) {
       if (trail.awaits_commit()) trail.note_status(system_->cluster().status(trail.coordinator()), now());
+      if (!trail.request().is_transfer()) continue;
+      for (const std::string& key : {trail.request().key, trail.request().to})
+        trail.note_intents(key, disks_.intents(topology::place(trail.keyspace(), key)), now());
     }
   }
 }
@@ -146,6 +147,10 @@ void Simulation::look() {
   if (raft_) raft_->split_vote.tick();
   operator_.tick(now());
   take_desk();
+  const auto send_for_lesson = [this](const load::SingleRequest& request, const auto& done) {
+    request.is_transfer() ? send_followed(request, done) : send(request, done);
+  };
+  for (Cue cue; !(cue = observer_.direct_lesson(send_for_lesson)).empty(); take_desk()) operator_.follow(cue, now());
 }
 
 void Simulation::take_desk() {
@@ -168,6 +173,7 @@ Scene Simulation::scene() const {
   Scene current = observer_.scene();
   current.now = now();
   current.statuses = statuses();
+  if (followed_) current.transfer = followed_;
   return current;
 }
 
@@ -195,62 +201,6 @@ Result<std::string> Simulation::carry_out(const std::string& call, const Body& b
   if (call == "follow") return follow(body);
   if (call == "split-vote") return split_vote();
   return done_json(TRY(operate(operator_, call, body, now())));
-}
-
-void Simulation::send(const load::SingleRequest& request, const std::function<void(const Response&)>& done) {
-  next_instant();
-  journal_.note(request, now());
-  load::Action action = load::action_of(request);
-  action.record.scheduled = action.record.invoke = now();
-  load::perform(std::move(action), clients_, [this, done](const auto& op, const auto&, const Response& response) {
-    note(op);
-    done(response);
-  });
-}
-
-Result<void> Simulation::check_is_up(NodeId node) const {
-  if (system_->cluster().node(node).is_up()) return {};
-  return fail(Code::invalid, to_string(node) + " is down; restart it, or choose another node");
-}
-
-Result<std::string> Simulation::use_key(const Body& body) {
-  const load::SingleRequest request = TRY(read_single(body, injector_.situation().nodes, load::traffic_key_prefix));
-  TRY(check_is_up(request.node));
-  if (!operator_.desk().settings.levels.contains(request.keyspace))
-    return fail(Code::unknown_keyspace, "there is no such keyspace");
-  TRY(operator_.check_level(request.keyspace, request.level));
-  std::string told;
-  send(request, [&](const Response& response) { told = response_in_words(request, response); });
-  while (told.empty()) run_until(next_event());
-  return done_json({}, told);
-}
-
-Result<std::string> Simulation::follow(const Body& body) {
-  const NodeId node = TRY(body.node("node", injector_.situation().nodes));
-  TRY(check_is_up(node));
-  std::vector<topology::KeyspaceSpec> keyspaces = observer_.scene().keyspaces;
-  std::erase_if(keyspaces, [](const auto& it) {
-    return it.merge == topology::Merge::set || it.merge == topology::Merge::counter;
-  });
-  if (keyspaces.empty()) return fail(Code::invalid, "the lab follows a put, which sets and counters do not accept");
-  Settings quiet = operator_.desk().settings;
-  quiet.rate = 0;
-  operator_.set(quiet, now());
-  take_desk();
-  run_until(now() + time_to_quiet);
-  ASSERT(std::ranges::all_of(wiretap_.trails, &Trail::is_answered));
-  wiretap_.trails.clear();
-  for (const topology::KeyspaceSpec& keyspace : keyspaces) {
-    const load::SingleRequest request{.keyspace = keyspace.name,
-                                      .key = "my-cart",
-                                      .node = node,
-                                      .level = quiet.levels.at(keyspace.name).write,
-                                      .value = body.text("value").value_or("milk")};
-    const std::size_t number = wiretap_.trails.size();
-    wiretap_.trails.emplace_back(*map_->find(keyspace.name), request, now());
-    send(request, [this, number](const Response& response) { wiretap_.trails[number].note_response(response, now()); });
-  }
-  return done_json({});
 }
 
 Result<std::string> Simulation::split_vote() {

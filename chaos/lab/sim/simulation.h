@@ -68,10 +68,14 @@ class Simulation {
   std::map<NodeId, NodeStatus> statuses() const;
   void note(const history::Operation& op);
   void send(const load::SingleRequest& request, const std::function<void(const Response&)>& done);
+  void send_followed(const load::SingleRequest& request, const std::function<void(const Response&)>& done);
+  Response await(const load::SingleRequest& request);
+  void stop_load();
   Result<std::string> carry_out(const std::string& call, const Body& body);
   Result<void> check_is_up(NodeId node) const;
   Result<std::string> use_key(const Body& body);
   Result<std::string> follow(const Body& body);
+  Result<std::string> follow_transfer(NodeId node);
   Result<std::string> split_vote();
   Result<std::string> show_copies(const Body& body);
   Result<std::string> show_node(const Body& body);
@@ -87,6 +91,7 @@ class Simulation {
   Clients clients_{*this};
   Operator operator_;
   Observer observer_;
+  std::optional<Transfer> followed_;
   Time next_look_{};
   std::deque<history::Operation> recent_;  // in the order of their completion
   std::uint64_t operations_ = 0;

@@ -10,8 +10,6 @@
 namespace rift::chaos::lab {
 namespace {
 
-constexpr std::size_t trail_steps_max = 100;
-
 bool writes_key(const raft::Entry& entry, const std::string& key) {
   const auto commands = wire::decode_commands(entry.payload);
   return commands && std::ranges::any_of(*commands, [&](const wire::Command& it) { return it.key.view() == key; });
@@ -21,11 +19,15 @@ bool writes_key(const raft::Entry& entry, const std::string& key) {
 
 Trail::Trail(const topology::Keyspace& keyspace, load::SingleRequest request, Time now)
     : keyspace_(keyspace), request_(std::move(request)) {
+  const std::string deed =
+      request_.is_transfer()
+          ? fmt::format("coordinate a transfer of {} from {} to {}", request_.amount, request_.key, request_.to)
+          : fmt::format("set {} to “{}”", request_.key, report::printable(*request_.value));
   tell({NodeId(), request_.node},
        {.kind = "request",
-        .label = "put",
-        .words = fmt::format("A client asks {} to set {} to “{}”, at level {}.", to_string(request_.node), request_.key,
-                             report::printable(*request_.value), ascii_upper(to_string(request_.level)))},
+        .label = request_.is_transfer() ? "transfer" : "put",
+        .words = fmt::format("A client asks {} to {}, at level {}.", to_string(request_.node), deed,
+                             ascii_upper(to_string(request_.level)))},
        now);
 }
 
@@ -33,10 +35,12 @@ void Trail::tell(fault::Link link, Gist gist, Time now) {
   add({.link = link, .sent = now, .ends = now, .keyspace = &keyspace_, .gist = std::move(gist)});
 }
 
-// A node may try again and again at a cut. The first attempt tells the story.
+// A node may try again and again, at a cut or without a quorum. The first attempt tells the story.
 void Trail::add(const Message& message) {
-  const bool is_repeated = message.is_dropped && std::ranges::any_of(steps_, [&](const auto& step) {
-                             return step.second.is_dropped && step.second.link == message.link &&
+  const bool is_futile = message.is_dropped || message.gist.label == "inquire" || message.gist.label == "failed" ||
+                         message.gist.label == "redirect";
+  const bool is_repeated = is_futile && message.id != 0 && std::ranges::any_of(steps_, [&](const auto& step) {
+                             return step.second.is_dropped == message.is_dropped && step.second.link == message.link &&
                                     step.second.gist.label == message.gist.label;
                            });
   if (is_repeated || steps_.size() == trail_steps_max) return;
@@ -56,6 +60,8 @@ bool Trail::is_reply(const Message& message, std::uint64_t token) { return await
 bool Trail::claims(const wire::CpMessage& content, const Message& message) {
   const auto* of_raft = std::get_if<raft::Message>(&content);
   if (message.keyspace != &keyspace_ || of_raft == nullptr) return false;
+  if (request_.is_transfer()) return claims_for_transfer(*of_raft, message);
+  if (message.partition != &topology::place(keyspace_, request_.key)) return false;
   if (const auto* ack = std::get_if<raft::AppendAck>(of_raft))
     return ack->accepted && ack->match >= index_ && is_reply(message, 0);
   const auto* append = std::get_if<raft::Append>(of_raft);
@@ -100,7 +106,8 @@ bool Trail::claims(const wire::ApMessage& content, const Message& message) {
   return is_copy(*store) && expect_reply(message, store->token);
 }
 
-bool Trail::claims(const wire::NodeMessage& content, const Message& message) {
+bool Trail::claims(const wire::NodeMessage& content, Message& message) {
+  if (request_.is_transfer()) return claims_for_transfer(content, message);
   if (is_answered_) return false;
   if (const auto* reply = std::get_if<wire::ForwardReply>(&content))
     return is_reply(message, reply->response.id.value());
@@ -163,9 +170,10 @@ void Trail::note_response(const Response& response, Time now) {
   const bool is_done = response.outcome == Outcome::done;
   if (is_done && keyspace_.mode == Mode::ap) note_coordinator(response.version.dot_node, response.version.hlc, now);
   is_answered_ = true;
-  const std::string outcome = response.code == Code::no_leader && response.outcome == Outcome::not_done
-                                  ? to_string(request_.node) + " refuses the write, because it cannot reach a leader."
-                                  : response_in_words(request_, response);
+  const std::string outcome =
+      response.code == Code::no_leader && response.outcome == Outcome::not_done && !request_.is_transfer()
+          ? to_string(request_.node) + " refuses the write, because it cannot reach a leader."
+          : response_in_words(request_, response);
   tell({request_.node, NodeId()},
        {.kind = "ack",
         .label = is_done                                ? "done"

@@ -14,7 +14,8 @@ constexpr Duration way_to_cut = std::chrono::microseconds(500);
 
 Wiretap::Wiretap(const topology::Catalog& map) {
   for (const auto& [name, keyspace] : map.keyspaces) {
-    for (const topology::Partition& partition : keyspace.partitions) keyspaces_[partition.id] = &keyspace;
+    for (const topology::Partition& partition : keyspace.partitions)
+      partitions_[partition.id] = {&keyspace, &partition};
   }
 }
 
@@ -41,7 +42,7 @@ void Wiretap::note(fault::Link link, const Bytes& frame, Time now, std::optional
   for (const wire::FramePart& part : decoded->parts) {
     Message message{
         .id = ++last_id_, .link = link, .sent = now, .ends = now + takes.value_or(way_to_cut), .is_dropped = !takes};
-    if (part.partition != PartitionId()) message.keyspace = keyspaces_.at(part.partition);
+    if (part.partition != PartitionId()) std::tie(message.keyspace, message.partition) = partitions_.at(part.partition);
     const bool is_followed = message.keyspace == nullptr          ? read<wire::NodeMessage>(part.message, message)
                              : message.keyspace->mode == Mode::cp ? read<wire::CpMessage>(part.message, message)
                                                                   : read<wire::ApMessage>(part.message, message);

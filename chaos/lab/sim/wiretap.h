@@ -36,7 +36,7 @@ class Wiretap {
   template <class Protocol>
   bool read(const Bytes& bytes, Message& message);
 
-  std::map<PartitionId, const topology::Keyspace*> keyspaces_;
+  std::map<PartitionId, std::pair<const topology::Keyspace*, const topology::Partition*>> partitions_;
   std::array<ByEnd, 3> layers_;  // by Layer
   std::uint64_t last_id_ = 0;
 };

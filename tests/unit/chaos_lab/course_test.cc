@@ -230,13 +230,20 @@ void expect_counts_of_report(const Played& played) {
   }
 }
 
+// transfer_test.cc plays the lesson that shows a transfer instead of the panels.
+std::vector<experiment::Experiment> lessons_with_panels() {
+  auto lessons = course_lessons();
+  std::erase_if(lessons, [](const auto& lesson) { return lesson.name == transfer_lesson; });
+  return lessons;
+}
+
 // The parameter is the lesson's position in the course.
 class LabWholeCourse : public ::testing::TestWithParam<std::size_t> {};
 
 TEST_P(LabWholeCourse, ThePanelsSupportTheAnswerAndEqualTheReport) {
   constexpr int seeds = 20;
   constexpr int seeds_with_report = 3;
-  const experiment::Experiment lesson = course_lessons().at(GetParam());
+  const experiment::Experiment lesson = lessons_with_panels().at(GetParam());
   for (int seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE(fmt::format("{}, seed {}", lesson.name, seed));
     const Played played = play(lesson, seed);
@@ -244,7 +251,7 @@ TEST_P(LabWholeCourse, ThePanelsSupportTheAnswerAndEqualTheReport) {
     if (seed <= seeds_with_report) expect_counts_of_report(played);
   }
 }
-INSTANTIATE_TEST_SUITE_P(Lessons, LabWholeCourse, ::testing::Range<std::size_t>(0, course_lessons().size()));
+INSTANTIATE_TEST_SUITE_P(Lessons, LabWholeCourse, ::testing::Range<std::size_t>(0, lessons_with_panels().size()));
 
 TEST(LabWholeCourseOfMerges, TheCountsEqualTheReport) {
   expect_counts_of_report(play(MUST(experiment::find_experiment("merges")), 1));
@@ -262,7 +269,7 @@ TEST(LabCourse, ThePanelsOfAPartitionSupportTheAnswerAndEqualTheReport) {
 }
 
 TEST(LabCourse, EveryLessonStatesWhatItsPanelsShow) {
-  for (const auto& lesson : course_lessons()) EXPECT_TRUE(claims_by_lesson().contains(lesson.name)) << lesson.name;
+  for (const auto& lesson : lessons_with_panels()) EXPECT_TRUE(claims_by_lesson().contains(lesson.name)) << lesson.name;
 }
 
 // Every 20 ms, from the cut until the majority serves again.

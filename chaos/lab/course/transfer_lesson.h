@@ -1,0 +1,65 @@
+// Plays the lesson that cuts a transfer between prepare and decide. No time in a file can hit that
+// moment, so each stage waits for a state of the cluster. Has no clock. Used by Observer.
+//
+// The coordinator is a replica of the home partition only. A delay keeps the other partition's vote
+// from it, so it cannot decide. Once it is cut off, it cannot release that partition's lock either.
+// It stays cut off longest, which shows that the lock waits for a quorum, not for the coordinator.
+#pragma once
+
+#include "chaos/lab/scene.h"
+
+namespace rift::chaos::lab {
+
+using SendSingle = std::function<void(const load::SingleRequest&, const std::function<void(const Response&)>&)>;
+
+class TransferLesson {
+ public:
+  // Fails unless two of the home partition's three replicas are outside the other partition.
+  static Result<TransferLesson> create(const topology::Keyspace& keyspace);
+
+  // Call it when the scene has new statuses or a new situation.
+  Cue go_on(const Scene& scene, const SendSingle& send);
+  const Transfer& transfer() const { return transfer_; }
+  std::vector<std::string> measured() const;
+
+ private:
+  enum class Stage : std::uint8_t {
+    open_payer,
+    open_payee,
+    delay,
+    send,
+    cut,
+    read_locked,
+    write_neighbour,
+    read_old,
+    restore_quorum,
+    await_unlock,
+    read_payer,
+    read_payee,
+    heal,
+    over
+  };
+  // Shared with a callback, which may outlive the lesson.
+  using Awaited = std::shared_ptr<std::optional<Response>>;
+
+  explicit TransferLesson(Transfer transfer) : transfer_(std::move(transfer)) {}
+  std::optional<load::SingleRequest> request() const;
+  Cue take_response(const Response& response);
+  Cue act(const Scene& scene, const SendSingle& send);
+  void next_stage(Duration pause, std::string sentence = {});
+
+  Transfer transfer_;
+  fault::Nodes cut_off_;  // the coordinator, and another replica of the home partition
+  NodeId witness_;        // takes the other requests; no replica of the home partition
+  Stage stage_ = Stage::open_payer;
+  Time now_{};
+  Time resumes_{};  // people need time to read
+  Time locked_at_{};
+  Time restored_at_{};
+  Awaited response_;
+  Awaited outcome_;  // of the transfer
+  std::vector<long long> balances_;
+  std::vector<std::string> measured_;
+};
+
+}  // namespace rift::chaos::lab
