@@ -22,8 +22,9 @@ enum class Extra : std::uint8_t {
   open_questions,  // clients leave an operation with an unknown outcome behind and go on
   // Another kind of run (mixed_run.h): merges, deletes, moves, new disks and bit rot in ap.
   mixed,
-  rolling,  // another kind of run (rolling_run.h): nodes stop whenever that is said to be safe
-  regions,  // another kind of run (regional_run.h)
+  rolling,       // another kind of run (rolling_run.h): nodes stop whenever that is said to be safe
+  regions,       // another kind of run (regional_run.h)
+  transactions,  // another kind of run (txn_run.h)
 };
 
 struct ExtraSwitch {
@@ -46,13 +47,15 @@ constexpr ExtraSwitch extra_switches[] = {
     {Extra::mixed, "mixed", false},
     {Extra::rolling, "rolling", false},
     {Extra::regions, "regions", false},
+    {Extra::transactions, "transactions", false},
 };
 
 // Whether the Mover changes the members, and not the storm.
 constexpr bool has_mover(std::optional<Extra> extra) { return extra == Extra::mixed || extra == Extra::regions; }
 // Whether the storm starts with this extra, on a healthy cluster, before the everyday faults.
 constexpr bool opens_the_storm(Extra extra) {
-  return extra != Extra::expiries && extra != Extra::open_questions && !has_mover(extra) && extra != Extra::rolling;
+  return extra != Extra::expiries && extra != Extra::open_questions && !has_mover(extra) && extra != Extra::rolling &&
+         extra != Extra::transactions;
 }
 // Whether this extra needs nodes that own nothing of the ap keyspace, or a majority of the nodes
 // that remains connected while most owners of one keyspace are cut off.

@@ -22,6 +22,7 @@
 #include "chaos/storm/mixed_run.h"
 #include "chaos/storm/regional_run.h"
 #include "chaos/storm/rolling_run.h"
+#include "chaos/storm/txn_run.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -252,6 +253,7 @@ RunResult run_seed(const RunOptions& options) {
   if (options.extra == Extra::mixed) return run_mixed(options);
   if (options.extra == Extra::rolling) return run_rolling(options);
   if (options.extra == Extra::regions) return run_regional(options);
+  if (options.extra == Extra::transactions) return run_transactions(options);
   RunResult result;
   result.seed = options.seed;
   const AssertNote note(fmt::format("seed {}", options.seed));

@@ -44,6 +44,7 @@ bool Storm::strike_extra() {
     case Extra::mixed:
     case Extra::rolling:
     case Extra::regions:
+    case Extra::transactions:
       return true;  // not faults: run_seed() starts their load or trial
   }
   return false;

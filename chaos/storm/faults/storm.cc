@@ -21,7 +21,7 @@ void Storm::start(Time end) {
   if (options_.extra && opens_the_storm(*options_.extra)) {
     cluster_.world().after(std::chrono::milliseconds(1000), [this] { open_with_extra(extra_tries); });
     cluster_.world().after(time_for_extra, [this] { next(); });
-  } else if (random().chance(0.4)) {
+  } else if (options_.extra != Extra::transactions && random().chance(0.4)) {
     cluster_.world().after(std::chrono::milliseconds(1000), [this] {
       if (!is_over_) duel();
     });
@@ -49,6 +49,7 @@ void Storm::strike() {
     strike_extra();
     return;
   }
+  if (options_.extra == Extra::transactions && random().chance(0.45)) return ambush_a_transaction();
   // The share of a fault is its number of cases. Any change here gives every seed another storm.
   switch (random().below(39)) {
     case 0:

@@ -3,6 +3,7 @@
 // - storm.cc: faults that strike whatever the state of the cluster
 // - ambushes.cc: each creates the one situation in which a certain protocol mistake would show;
 //   tests/sim/README.md lists the mistakes
+// - txn_ambushes.cc: the same for two-phase commit
 // - disasters.cc: the extras (extras.h)
 // - upkeep.cc: what administrators do meanwhile
 #pragma once
@@ -141,6 +142,11 @@ class Storm {
   void lose_power_after(NodeId id, Duration delay);
   // Returns the leader of the keyspace `name`, but only if every node is usable.
   std::optional<NodeId> leader_of_a_whole_cluster(const std::string& name);
+
+  // txn_ambushes.cc
+  void ambush_a_transaction();
+  void strike_between(NodeId coordinator, NodeId participant);
+  void delay_links_of(NodeId id);
 
   NodeId any_node();
   bool is_usable(NodeId id);  // up, and not about to stop

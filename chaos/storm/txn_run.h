@@ -1,0 +1,19 @@
+// A run of `rift sim --with transactions`: a cp keyspace whose partitions have different replicas,
+// under the storm and its ambushes of two-phase commit. Of four seeds, one has backups, one has a
+// rolling upgrade, and one has steady clocks that run up to 40 % too fast or too slowly.
+#pragma once
+
+#include "chaos/sim/cluster.h"
+#include "chaos/storm/runner.h"
+
+namespace rift::chaos::storm {
+
+RunResult run_transactions(const RunOptions& options);
+
+// The status of each partition's leader in `bank`, or nothing if one has none.
+std::optional<std::vector<ReplicaStatus>> bank_leaders(sim::Cluster& cluster);
+// Runs the world until those leaders hold no intent and no decision. Fails if that takes more than
+// ten seconds from the time at which all exist.
+Result<void> await_end_of_transactions(sim::Cluster& cluster);
+
+}  // namespace rift::chaos::storm
