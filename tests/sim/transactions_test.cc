@@ -108,7 +108,7 @@ struct ShardedBank {
 class InterruptedTxn : ShardedBank {
  public:
   enum class Fault { kill, cut, pause };
-  static constexpr std::size_t targets = 7;  // 0 to 2: a leader; 3 to 5: a quorum; 6: the coordinator
+  static constexpr std::size_t targets = 7;  // three leaders, three quorums, the coordinator
 
   explicit InterruptedTxn(std::map<std::string, int>& seen) : seen_(seen) {}
 

@@ -157,13 +157,13 @@ class TxnJudge {
     read(item.key, revision);
   }
 
-  // A read at ONE is judged as if it had begun earlier, by its bound.
+  // A read at ONE is judged as if it had begun earlier, by its bound and the drift of clocks.
   Time earliest_effect(const Response* done) const {
     const caller::Operation& op = exchange_->operation;
     if (op.level != Level::one || done == nullptr) return exchange_->invoke;
     Duration bound = exchange_->invoke.time_since_epoch();
     if (op.max_staleness > Duration()) bound = std::min(bound, op.max_staleness);
-    if (const auto told = done->receipt.staleness_bound) bound = std::min(bound, *told + *told / 500);  // drift
+    if (const auto told = done->receipt.staleness_bound) bound = std::min(bound, *told + *told / 500);
     return evidence_.has_true_clock_rates ? exchange_->invoke - bound : Time();
   }
 
