@@ -89,7 +89,7 @@ rift_module(chaos_live   DIR chaos/live
 rift_module(bench DEPS topology kv client admin cluster history chaos_check chaos_experiment chaos_live
                   PRIVATE rift_proto_stubs)
 rift_module(chaos_stores COLD DIR chaos/stores
-                         DEPS history caller cluster chaos_check chaos_experiment chaos_live chaos_report
+                         DEPS history caller cluster chaos_load chaos_check chaos_experiment chaos_live chaos_report
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_lab    COLD DIR chaos/lab
                          DEPS topology raft kv wire cp ap caller history chaos_load chaos_check chaos_fault chaos_experiment

@@ -8,6 +8,7 @@
 
 #include "base/hash.h"
 #include "chaos/check/model.h"
+#include "chaos/load/workload.h"
 #include "history/record.h"
 
 namespace rift::chaos::experiment {
@@ -103,7 +104,7 @@ bool keep_majority(Copies& copies, const std::vector<std::string>& digests) {
 class ValueReader {
  public:
   ValueReader(RiftSystem& system, const std::string& keyspace, const history::History& history)
-      : system_(system), keyspace_(keyspace) {
+      : system_(system), keyspace_(keyspace), lists_(load::lists_in(history, keyspace)) {
     for (const history::Operation& op : history.operations) {
       if (op.keyspace == keyspace && history::is_write(op) && op.value)
         written_.emplace(xxh3_64(*op.value), &*op.value);
@@ -124,7 +125,7 @@ class ValueReader {
           continue;
         const bool is_known = one.deleted || known != written_.end();
         versions.push_back(std::move(now));
-        if (!is_known && wanted.contains(history::recorded_key(key).view())) to_read_.push_back(key);
+        if (!is_known && (is_list(key) || wanted.contains(history::recorded_key(key).view()))) to_read_.push_back(key);
       }
     }
     TRY(read_values());
@@ -132,6 +133,8 @@ class ValueReader {
   }
 
  private:
+  bool is_list(const std::string& key) const { return lists_.contains(key) && lists_.at(key); }
+
   // The SDK records some values by their hash, and workloads do not.
   history::Text as_recorded(std::string_view value) const {
     const history::Text hash = history::recorded_value(value);
@@ -165,6 +168,10 @@ class ValueReader {
     request.keyspace = keyspace_;
     request.key = Bytes(key);
     request.deadline = read_timeout;
+    if (is_list(key)) {  // GET cannot read a list of the Redis port
+      request.verb = Verb::txn;
+      request.operands.ensure().then_steps = {{.key = request.key}};
+    }
     ++open_;
     system_.store().submit({.client = reader_client, .node = node, .request = std::move(request)},
                            [this, key](const Response& response, Time) {
@@ -173,7 +180,9 @@ class ValueReader {
                                trouble_ = "final read of " + key + ": " + response.why;
                                to_read_.push_back(key);
                              }
-                             if (response.found)
+                             if (is_list(key) && response.results && !response.results->items.empty())
+                               state_[key].front().value = history::Text(response.results->items.front().value.view());
+                             else if (response.found)
                                state_[history::recorded_key(key).str()].front().value =
                                    as_recorded(*history::value_in(response));
                            });
@@ -182,6 +191,7 @@ class ValueReader {
   static constexpr std::uint64_t reader_client = 999'999;  // no load has so many
   RiftSystem& system_;
   const std::string& keyspace_;
+  const std::map<std::string, bool> lists_;
   std::unordered_map<std::uint64_t, const history::Text*> written_;  // by hash
   check::FinalState state_;
   std::vector<std::string> to_read_;

@@ -111,6 +111,9 @@ std::string tell_action(const Step& step) {
     case Action::disk:
       return fmt::format("{}: disk fault '{}'", who, fault::to_string(step.trouble));
     case Action::members:
+      if (step.move == fault::MemberMove::lead) return who + ": takes over as the leader of its partitions";
+      if (step.move == fault::MemberMove::shrink)
+        return "each partition drops a minority of its replicas, then regains them";
       return step.move == fault::MemberMove::add
                  ? "a new node joins the cluster"
                  : fmt::format(
@@ -178,6 +181,9 @@ std::string tell(const LoadPlan& load, const Experiment& experiment) {
   if (load.lasts) span += fmt::format(", for {:g} s", to_seconds(*load.lasts));
   const load::Clients& shape = load.shape;
   span += tell_regional(shape.read_level == Level::unspecified ? shape.level : shape.read_level, shape.level);
+  if (shape.accounts > 0) span += fmt::format(", with {} accounts", shape.accounts);
+  if (shape.txn_form == load::TxnForm::multi) span += ", as MULTI";
+  if (shape.txn_form == load::TxnForm::script) span += ", as scripts";
   if (shape.max_staleness > Duration::zero())
     span += ", cp reads at most " + in_seconds(shape.max_staleness) + " stale";
   return fmt::format("{}: {}, in {}; {} on each node{}, {:g} operations per second each{}", to_string(load.workload),

@@ -180,6 +180,7 @@ std::optional<Time> FaultSchedule::began() const {
 void FaultSchedule::note_sides(const Step& step, const fault::Fault& fault, InjectedFault& injected) {
   const fault::Nodes nodes = fault::nodes_of(fault);
   if (const auto* change = std::get_if<fault::ChangeMembers>(&fault)) {
+    if (change->move == fault::MemberMove::lead || change->move == fault::MemberMove::shrink) return;
     moved_.insert(nodes.begin(), nodes.end());
     if (change->move != fault::MemberMove::remove) move_to_majority(change->node);
     return;

@@ -104,8 +104,8 @@ std::uint32_t keys_of(load::Workload workload) {
 std::string misfit(load::Workload workload, const topology::KeyspaceSpec& spec) {
   const auto fitting = load::workload_of(spec.merge);
   if (!fitting)
-    return fmt::format("the workload '{}' needs compare-and-set, which ap keyspaces do not support",
-                       to_string(workload));
+    return fmt::format("the workload '{}' needs {}, which ap keyspaces do not support; use a cp keyspace",
+                       to_string(workload), workload == load::Workload::txn ? "transactions" : "compare-and-set");
   return fmt::format(
       "the workload '{}' cannot run on {}, which has merge = \"{}\"; use workload = \"{}\" or remove 'merge'",
       to_string(workload), spec.name, to_string(spec.merge), to_string(*fitting));
@@ -128,11 +128,33 @@ Result<void> read_max_staleness(Table& table, const Experiment& experiment, Load
   if (plan.shape.max_staleness == Duration::zero()) return {};
   const Node& node = *table.find("max_staleness");
   if (plan.shape.max_staleness > limits::staleness_max) return table.wrong(node, "'max_staleness' must be at most 24h");
-  if (plan.workload == load::Workload::wallet)
-    return table.wrong(node, "'wallet' needs current reads; remove 'max_staleness'");
+  if (plan.workload == load::Workload::wallet || plan.workload == load::Workload::txn)
+    return table.wrong(node, fmt::format("'{}' needs current reads; remove 'max_staleness'", to_string(plan.workload)));
   if (table.has("read_level")) return table.wrong(node, "'max_staleness' replaces 'read_level'; remove one of them");
   if (std::ranges::count(experiment.keyspaces_of(plan), Mode::cp, &topology::KeyspaceSpec::mode) == 0)
     return table.wrong(node, "'max_staleness' needs a cp keyspace; in ap, read at \"one\" or \"local_majority\"");
+  return {};
+}
+
+Result<void> read_accounts(Table& table, const Experiment& experiment, LoadPlan& plan) {
+  TRY(table.number("accounts", plan.shape.accounts, 2, txn_gets_max));
+  if (plan.shape.accounts == 0) return {};
+  if (plan.workload != load::Workload::wallet) return table.wrong(R"('accounts' needs workload = "wallet")");
+  plan.shape.write_share = 0.95;  // an audit locks every account
+  for (const LoadPlan& other : experiment.loads) {
+    const bool may_meet = other.keyspace.empty() || plan.keyspace.empty() || other.keyspace == plan.keyspace;
+    if (may_meet && other.shape.accounts != 0 && other.shape.accounts != plan.shape.accounts)
+      return table.wrong("the loads of a keyspace share their accounts; give them the same 'accounts'");
+  }
+  return {};
+}
+
+Result<void> read_txn_form(Table& table, const Experiment& experiment, LoadPlan& plan) {
+  bool is_script = false;
+  TRY(table.flag("script", is_script));
+  const bool is_by_redis = plan.workload == load::Workload::txn && experiment.protocol == Protocol::redis;
+  if (is_script && !is_by_redis) return table.wrong(R"('script' needs workload = "txn" and protocol = "redis")");
+  if (is_by_redis) plan.shape.txn_form = is_script ? load::TxnForm::script : load::TxnForm::multi;
   return {};
 }
 
@@ -161,8 +183,9 @@ Result<void> read_load(Table& table, Experiment& experiment) {
       return table.wrong(misfit(plan.workload, *keyspace));
   }
   if (experiment.keyspaces_of(plan).empty())
-    return table.wrong(plan.workload == load::Workload::cas ? "'cas' needs a cp keyspace, and there is none"
-                                                            : misfit(plan.workload, experiment.keyspaces.front()));
+    return table.wrong(load::needs_cp(plan.workload)
+                           ? fmt::format("'{}' needs a cp keyspace, and there is none", to_string(plan.workload))
+                           : misfit(plan.workload, experiment.keyspaces.front()));
   TRY(table.number("clients", plan.clients, 0, 100));
   TRY(table.number("roaming", plan.roaming, 0, 1000));
   plan.is_unpinned = table.has("unpinned");
@@ -183,6 +206,8 @@ Result<void> read_load(Table& table, Experiment& experiment) {
     for (const Level level : {shape.level, shape.read_level}) TRY(check_level(table, *spec, level));
   }
   TRY(read_max_staleness(table, experiment, plan));
+  TRY(read_accounts(table, experiment, plan));
+  TRY(read_txn_form(table, experiment, plan));
   TRY(table.number("keys", shape.keys, 1, 1'000'000));
   TRY(table.number("writes", shape.write_share, 0, 1));
   TRY(table.number("cas", shape.cas_share, 0, 1));

@@ -38,8 +38,8 @@ Result<void> optional_number(Table& table, const std::string& key, std::optional
 
 // Nobody measures these in the other mode, so the demand would be ignored, or fail for no reason.
 Result<void> check_mode(Table& table, Mode mode) {
-  const std::vector<std::string> of_cp = {"step_down_within", "caught_up_within", "voters_equal_within",
-                                          "same_leader",      "new_terms",        "raft"};
+  const std::vector<std::string> of_cp = {
+      "step_down_within", "caught_up_within", "voters_equal_within", "same_leader", "new_terms", "raft", "anomalies"};
   const std::vector<std::string> of_ap = {"lost_in_sequence", "agreed_within", "zombies"};
   for (const std::string& key : mode == Mode::cp ? of_ap : of_cp) {
     if (const Node* node = table.find(key))
@@ -71,6 +71,7 @@ Result<void> read_demands(Table& table, Mode mode, Duration failover_allowance, 
                                                       {"stale", &demands.stale},
                                                       {"lost", &demands.lost},
                                                       {"broken_objects", &demands.objects},
+                                                      {"anomalies", &demands.anomalies},
                                                       {"lost_elements", &demands.elements_lost},
                                                       {"lost_additions", &demands.additions_lost},
                                                       {"zombies", &demands.zombies},

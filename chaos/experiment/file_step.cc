@@ -117,14 +117,19 @@ Result<void> read_disk(Table& table, Step& step) {
 // Returns the node that is meant.
 Result<std::string> read_members(Table& table, const std::string& text, Step& step) {
   const std::string word = ascii_lower(text.substr(0, text.find(' ')));
-  const std::vector<std::string> known = {"add", "remove", "replace"};
+  const std::vector<std::string> known = {"add", "remove", "replace", "lead", "shrink"};
   const auto found = std::find(known.begin(), known.end(), word);
   if (found == known.end())
     return table.wrong(
         *table.find("members"),
-        fmt::format("'members' must have the form \"add\", \"remove n2\" or \"replace n2\", not '{}'", text));
+        fmt::format(
+            "'members' must have the form \"add\", \"remove n2\", \"replace n2\", \"lead n2\" or \"shrink\", not '{}'",
+            text));
   step.move = static_cast<fault::MemberMove>(found - known.begin());
   if (step.move == fault::MemberMove::add) return std::string("any");  // the node is new
+  if (step.move == fault::MemberMove::shrink && word.size() < text.size())
+    return table.wrong(*table.find("members"), R"(the cluster chooses the replicas to drop; use members = "shrink")");
+  if (step.move == fault::MemberMove::shrink) return std::string("any");
   return word.size() == text.size() ? std::string("follower") : text.substr(word.size() + 1);
 }
 

@@ -302,6 +302,7 @@ class Driver {
     system_.add_evidence(
         {.keyspace = spec, .history = history, .settle_limit = limit, .self_reported = self_reported_[spec.name]},
         evidence, facts);
+    if (evidence.final_state) complete_lists(spec.name, *evidence.final_state);
     evidence.id = experiment_.name;
     evidence.keyspace = spec.name;
     evidence.mode = mode_of(spec);
@@ -332,6 +333,17 @@ class Driver {
       row.reasons.emplace_back("if the setup wrote keys of the printed history, it must print those writes too");
     note_skipped(row);
     return row;
+  }
+
+  // A workload's list is empty if the store lacks it. How a program stores its lists is not known.
+  void complete_lists(const std::string& keyspace, check::FinalState& state) const {
+    for (const auto& [key, is_of_workload] : load::lists_in(recorder_.history(), keyspace)) {
+      if (!is_of_workload) {
+        state.erase(key);
+      } else if (!state.contains(key)) {
+        state[key] = {check::Held(history::Value(), "")};
+      }
+    }
   }
 
   // The time of the first fault or failover. A kill or a restart may also take earlier writes,

@@ -95,7 +95,10 @@ std::string describe(const Fault& fault) {
                                       static_cast<double>(f.by.count()) / 1000);
                  },
                  [](const Disk& f) { return fmt::format("disk of {}: {}", show(f.nodes), to_string(f.trouble)); },
-                 [](const ChangeMembers& f) { return fmt::format("{} {}", to_string(f.move), to_string(f.node)); }},
+                 [](const ChangeMembers& f) {
+                   if (f.move == MemberMove::shrink) return std::string("shrink");
+                   return fmt::format("{} {}", to_string(f.move), to_string(f.node));
+                 }},
       fault);
 }
 
@@ -121,6 +124,10 @@ std::string_view to_string(MemberMove move) {
       return "remove";
     case MemberMove::replace:
       return "replace";
+    case MemberMove::lead:
+      return "lead";
+    case MemberMove::shrink:
+      return "shrink";
   }
   return "";
 }

@@ -94,6 +94,8 @@ enum class MemberMove : std::uint8_t {
   add,      // a new node joins, with the next number, and each cp keyspace gets one more copy
   remove,   // the node's copies move to others, then it leaves
   replace,  // the node loses its disk, returns with an empty one and gets its copies back
+  lead,     // the node takes over the leadership of its cp partitions
+  shrink,   // each partition drops a minority of its copies, then regains them; ignores the node
 };
 struct ChangeMembers {  // begins at once, and ends by itself
   MemberMove move = MemberMove::add;

@@ -8,6 +8,7 @@
 #include "admin/bootstrap.h"
 #include "admin/members.h"
 #include "base/limits.h"
+#include "base/node_list.h"
 #include "chaos/experiment/end_state.h"
 #include "chaos/experiment/resting_keys.h"
 #include "chaos/live/redis_store.h"
@@ -59,6 +60,36 @@ Result<void> await_round_trips(const std::map<NodeId, std::string>& endpoints, c
     }
   }
   std::this_thread::sleep_for(ping_window);
+  return {};
+}
+
+Result<void> transfer_leaderships(const admin::Members& members, const std::vector<topology::KeyspaceSpec>& specs,
+                                  NodeId to) {
+  const topology::Catalog catalog = TRY(members.catalog());
+  bool leads = false;
+  for (const topology::KeyspaceSpec& spec : specs) {
+    const topology::Keyspace* keyspace = catalog.find(spec.name);
+    for (std::size_t i = 0; keyspace != nullptr && spec.mode == Mode::cp && i < keyspace->partitions.size(); ++i) {
+      if (!holds(keyspace->partitions[i].owners, to)) continue;
+      TRY(members.transfer(fmt::format("{}/{}", spec.name, i), to));
+      leads = true;
+    }
+  }
+  if (leads) return {};
+  return rift::fail(Code::invalid, to_string(to) + " has no replica of a cp keyspace; let another node lead");
+}
+
+Result<void> shrink_and_regrow(const admin::Members& members, const std::vector<topology::KeyspaceSpec>& specs) {
+  const topology::Catalog catalog = TRY(members.catalog());
+  for (const topology::KeyspaceSpec& spec : specs) {
+    const topology::Keyspace* keyspace = catalog.find(spec.name);
+    if (keyspace == nullptr || keyspace->copies < 3)
+      return rift::fail(Code::invalid, spec.name + " needs three replicas to shrink; raise 'copies'");
+    for (const std::uint32_t copies : {keyspace->copies / 2 + 1, keyspace->copies}) {
+      const auto changed = TRY(members.alter({.name = spec.name, .read = {}, .write = {}, .copies = copies}));
+      TRY(members.await_moves(changed, {spec.name}, [](const std::string&) {}));
+    }
+  }
   return {};
 }
 
@@ -278,6 +309,10 @@ Result<void> ProcessSystem::change_members(const fault::ChangeMembers& change,
         TRY(admin.alter_keyspace({.name = spec.name, .read = {}, .write = {}, .copies = spec.copies + joined}));
       return {};
     }
+    case fault::MemberMove::lead:
+      return transfer_leaderships(members, experiment_.keyspaces, change.node);
+    case fault::MemberMove::shrink:
+      return shrink_and_regrow(members, experiment_.keyspaces);
     case fault::MemberMove::remove:
       TRY(members.remove(change.node, [](const std::string&) {}));
       return {};

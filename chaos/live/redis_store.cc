@@ -12,6 +12,11 @@ constexpr const char* unlock_script =
     "local found = redis.call('GET', KEYS[1]) "
     "if found ~= ARGV[1] then return found end "
     "redis.call('DEL', KEYS[1]) return 1";
+// An empty argument stands for a read.
+constexpr const char* lists_script =
+    "local results = {} for i, key in ipairs(KEYS) do "
+    "results[i] = ARGV[i] == '' and redis.call('LRANGE', key, 0, -1) or redis.call('RPUSH', key, ARGV[i]) "
+    "end return results";
 
 Code code_of(const std::string& error) {
   if (error.starts_with("UNSUPPORTED")) return Code::unsupported;
@@ -25,7 +30,38 @@ RedisCommand with_ttl(RedisCommand command, const caller::Operation& request) {
   return command;
 }
 
+Response response_with_lists(const RedisReply& reply) {
+  Response response;
+  Results& results = response.results.ensure();
+  results.succeeded = reply.kind != RedisReply::Kind::null;
+  for (const RedisReply& result : reply.items) {
+    // The other commands may have taken effect.
+    if (result.kind == RedisReply::Kind::error) return refuse({}, Code::timeout, result.text);
+    std::string list;
+    for (const RedisReply& element : result.items) list += (list.empty() ? "" : " ") + element.text;
+    results.items.push_back({.found = !list.empty(), .value = Bytes(list)});
+  }
+  return response;
+}
+
 }  // namespace
+
+std::vector<RedisCommand> commands_for(const std::vector<Step>& steps, load::TxnForm form) {
+  if (form == load::TxnForm::script) {
+    RedisCommand eval{"EVAL", lists_script, std::to_string(steps.size())};
+    for (const Step& step : steps) eval.push_back(step.key.to_string());
+    for (const Step& step : steps) eval.push_back(step.value.to_string());
+    return {eval};
+  }
+  std::vector<RedisCommand> commands{{"MULTI"}};
+  for (const Step& step : steps) {
+    const std::string key = step.key.to_string();
+    commands.push_back(step.verb == Verb::get ? RedisCommand{"LRANGE", key, "0", "-1"}
+                                              : RedisCommand{"RPUSH", key, step.value.to_string()});
+  }
+  commands.push_back({"EXEC"});
+  return commands;
+}
 
 RedisCommand command_for(const caller::Operation& request, bool has_sets) {
   const std::string key = request.key.to_string(), value = request.value.to_string();
@@ -45,6 +81,7 @@ RedisCommand command_for(const caller::Operation& request, bool has_sets) {
 Response response_to(Verb verb, const RedisReply& reply) {
   using Kind = RedisReply::Kind;
   if (reply.kind == Kind::error) return refuse({}, code_of(reply.text), reply.text);
+  if (verb == Verb::txn) return response_with_lists(reply);
   const bool is_script = verb == Verb::cas || verb == Verb::unlock;
   const bool has_failed = is_script ? reply.kind != Kind::integer : verb == Verb::lock && reply.kind == Kind::null;
   Response response = has_failed ? refuse({}, Code::condition_failed, "the key has another value") : Response();
@@ -62,13 +99,15 @@ Response response_to(Verb verb, const RedisReply& reply) {
 void RedisStore::submit(const load::Ask& ask, Done done) {
   const caller::Operation& request = ask.request;
   const topology::KeyspaceSpec* spec = options_.experiment.find(request.keyspace);
-  RedisCommand command = command_for(request, spec != nullptr && spec->merge == topology::Merge::set);
-  if (command.empty()) return done(refuse({}, Code::unsupported, "Redis has no such command"), clock_.now());
+  const bool has_sets = spec != nullptr && spec->merge == topology::Merge::set;
+  auto commands = request.verb == Verb::txn ? commands_for(request.operands->then_steps, ask.txn_form)
+                                            : std::vector<RedisCommand>{command_for(request, has_sets)};
+  if (commands.front().empty()) return done(refuse({}, Code::unsupported, "Redis has no such command"), clock_.now());
   RedisCall call{.address = options_.ports.at(ask.node), .timeout = request.deadline};
   call.greeting = {{"AUTH", request.keyspace, "any"}};
   if (request.level != Level::unspecified)
     call.greeting.push_back({"RIFT.LEVEL", std::string(to_string(request.level))});
-  call.commands.push_back(std::move(command));
+  call.commands = std::move(commands);
   options_.calls->send(std::move(call), [this, verb = request.verb, done](Result<RedisReplies> replies) {
     mailbox_.post([verb, done, replies = std::move(replies), now = clock_.now()] {
       if (!replies) return done(refuse({}, replies.error().code, replies.error().detail), now);

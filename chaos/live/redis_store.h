@@ -18,6 +18,8 @@ RedisCommand command_for(const caller::Operation& request, bool has_sets);
 // What the reply to that command tells. An error that is no known refusal leaves the outcome
 // unknown.
 Response response_to(Verb verb, const RedisReply& reply);
+// The same for a txn on lists. The reply to the last command has the results.
+std::vector<RedisCommand> commands_for(const std::vector<Step>& steps, load::TxnForm form);
 
 class RedisStore final : public load::Store {
  public:

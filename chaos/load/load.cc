@@ -13,6 +13,12 @@ constexpr std::uint32_t keys_max = 1'000'000;
 
 bool is_share(double value) { return value >= 0 && value <= 1; }
 
+// Transactions test isolation only if they overlap. So their clients start in a few short waves.
+Duration in_wave(Duration phase, Duration period) {
+  const Duration since_wave = phase % (period / 3 + Duration(1));
+  return phase - since_wave + since_wave % std::chrono::milliseconds(2);
+}
+
 }  // namespace
 
 Result<void> LoadOptions::validate() const {
@@ -28,6 +34,8 @@ Result<void> LoadOptions::validate() const {
                   "the keyspace " + clients.keyspace + " cannot run " + std::string(to_string(workload)));
     if (clients.keys == 0 || clients.keys > keys_max)
       return fail(Code::invalid, "'keys' must be between 1 and 1000000");
+    if (clients.accounts == 1 || clients.accounts > txn_gets_max)
+      return fail(Code::invalid, "'accounts' must be between 2 and 1024");
     if (clients.timeout <= Duration::zero()) return fail(Code::invalid, "the timeout must be positive");
     if (!is_share(clients.write_share) || !is_share(clients.cas_share) || !is_share(clients.new_key_share))
       return fail(Code::invalid, "a share must be between 0 and 1");
@@ -67,7 +75,8 @@ Load::Load(const LoadOptions& options, Recorder& recorder, Store& store)
     const auto add = [&](NodeId node, bool roams) {
       auto worker = std::make_unique<Worker>(
           Worker{.keyspace = keyspace, .roams = roams, .client = {.id = id++, .node = node, .rng = streams.fork()}});
-      const Duration phase = worker->client.rng.between(Duration::zero(), options_.period - Duration(1));
+      Duration phase = worker->client.rng.between(Duration::zero(), options_.period - Duration(1));
+      if (options_.workload == Workload::txn) phase = in_wave(phase, options_.period);
       due_.push({Time(options_.begin + phase), workers_.size()});
       workers_.push_back(std::move(worker));
     };
@@ -115,7 +124,10 @@ void Load::start(Worker& worker, Time scheduled, Time now) {
 }
 
 void Load::send(Worker& worker, Recorder::Ticket ticket, std::shared_ptr<Action> action) {
-  const Ask ask{.client = worker.client.id, .node = action->record.node, .request = action->request};
+  const Ask ask{.client = worker.client.id,
+                .node = action->record.node,
+                .request = action->request,
+                .txn_form = options_.keyspaces[worker.keyspace].txn_form};
   store_.submit(ask, [this, &worker, ticket, action](const Response& response, Time now) {
     std::optional<caller::Operation> next;
     if (action->next) {

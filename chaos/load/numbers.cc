@@ -1,5 +1,6 @@
 // Counters, the last item of a stock, and wallets.
 #include <charconv>
+#include <numeric>
 
 #include <fmt/core.h>
 
@@ -11,11 +12,8 @@ namespace {
 
 constexpr std::uint64_t counters_max = 8;
 constexpr double buyers_per_item = 6;
-constexpr std::size_t account_count = 4;
+constexpr std::size_t tagged_accounts = 4;
 constexpr std::int64_t opening_balance = 100;  // of an account that nobody has written yet
-// All accounts are in one partition, because a transaction cannot span several. Only the part in
-// braces decides the partition.
-constexpr std::string_view wallet = "{wallet}";
 
 std::int64_t number_in(const Item& item, std::int64_t absent) {
   if (!item.found) return absent;
@@ -25,18 +23,16 @@ std::int64_t number_in(const Item& item, std::int64_t absent) {
   return number;
 }
 
-std::string account(std::size_t number) { return fmt::format("{}{}", wallet, number); }
-
-Step step_of(Verb verb, std::size_t number, std::int64_t balance = 0) {
-  Step step{.verb = verb, .key = Bytes(account(number))};
-  if (verb == Verb::put) step.value = Bytes(std::to_string(balance));
-  return step;
+// The name of a wallet begins those of its accounts. A hash tag keeps them in one partition.
+std::string_view wallet_of(const Clients& clients) { return clients.accounts == 0 ? "{wallet}" : "account:"; }
+std::string account(const Clients& clients, std::size_t number) {
+  return fmt::format("{}{}", wallet_of(clients), number);
 }
 
-// Reads all accounts: in a cp keyspace as they were at one moment.
-caller::Operation read_accounts(const Clients& clients) {
-  caller::Operation request = request_of(clients, clients.mode == Mode::cp ? Verb::txn : Verb::multi_get, account(0));
-  for (std::size_t i = 0; i < account_count; ++i) request.operands.ensure().then_steps.push_back(step_of(Verb::get, i));
+caller::Operation read_accounts(const Clients& clients, Verb verb, const std::vector<std::size_t>& numbers) {
+  caller::Operation request = request_of(clients, verb, account(clients, numbers.front()));
+  for (const std::size_t number : numbers)
+    request.operands.ensure().then_steps.push_back({.key = Bytes(account(clients, number))});
   return request;
 }
 
@@ -56,7 +52,8 @@ std::string show(const std::vector<std::int64_t>& balances) {
 
 struct Transfer {
   Clients clients;
-  std::size_t from;
+  std::vector<std::size_t> numbers;  // of the accounts that it reads
+  std::size_t from;                  // a position in `numbers`
   std::size_t to;
   std::int64_t amount;
   bool has_read = false;
@@ -64,21 +61,17 @@ struct Transfer {
 
   // cp: both accounts change together, provided that neither has changed since it was read.
   caller::Operation ordered(const Response& read, const std::vector<std::int64_t>& balances) const {
-    caller::Operation request = request_of(clients, Verb::txn, account(from));
+    caller::Operation request = request_of(clients, Verb::txn, account(clients, numbers[from]));
     Operands& operands = request.operands.ensure();
     for (const std::size_t which : {from, to}) {
-      const Item& item = read.results->items[which];
-      Condition condition;
-      condition.kind = item.found ? Condition::Kind::version : Condition::Kind::absent;
-      if (item.found) condition.version = item.version.modify_revision.value();
-      operands.compares.push_back({.key = Bytes(account(which)), .condition = condition});
+      const caller::Operation put = write(which, balances[which] + (which == to ? amount : -amount));
+      operands.compares.push_back(unchanged(put.key, read.results->items[which]));
+      operands.then_steps.push_back({.verb = Verb::put, .key = put.key, .value = put.value});
     }
-    operands.then_steps = {step_of(Verb::put, from, balances[from] - amount),
-                           step_of(Verb::put, to, balances[to] + amount)};
     return request;
   }
   caller::Operation write(std::size_t which, std::int64_t balance) const {
-    caller::Operation request = request_of(clients, Verb::put, account(which));
+    caller::Operation request = request_of(clients, Verb::put, account(clients, numbers[which]));
     request.value = Bytes(std::to_string(balance));
     return request;
   }
@@ -157,21 +150,32 @@ Action draw_stock(const Clients& clients, Client& client, Time scheduled) {
 }
 
 Action draw_wallet(const Clients& clients, Client& client) {
+  const std::size_t account_count = clients.accounts == 0 ? tagged_accounts : clients.accounts;
   const std::size_t from = client.rng.below(account_count);
   const std::size_t to = (from + 1 + client.rng.below(account_count - 1)) % account_count;
   const auto amount = static_cast<std::int64_t>(1 + client.rng.below(20));
   const bool is_read = !client.rng.chance(clients.write_share);
-  Action action = single(clients, client, read_accounts(clients));
-  action.record.key = wallet;
+  const bool reads_all = is_read || clients.accounts == 0;
+  const auto transfer = std::make_shared<Transfer>(Transfer{.clients = clients,
+                                                            .numbers = {from, to},
+                                                            .from = reads_all ? from : 0,
+                                                            .to = reads_all ? to : 1,
+                                                            .amount = amount});
+  if (reads_all) {
+    transfer->numbers.resize(account_count);
+    std::iota(transfer->numbers.begin(), transfer->numbers.end(), std::size_t{0});
+  }
+  // Only a txn reads all accounts as they were at one moment.
+  const Verb verb = reads_all && clients.mode == Mode::cp ? Verb::txn : Verb::multi_get;
+  Action action = single(clients, client, read_accounts(clients, verb, transfer->numbers));
+  action.record.key = wallet_of(clients);
   action.record.kind = is_read ? history::Kind::read : history::Kind::transfer;
   action.record.value = is_read ? history::Value() : history::Value(fmt::format("{}-to-{}:{}", from, to, amount));
-  const auto transfer =
-      std::make_shared<Transfer>(Transfer{.clients = clients, .from = from, .to = to, .amount = amount});
   action.next = [transfer](const Response& response, history::Operation& record) -> std::optional<caller::Operation> {
     history::note_outcome(record, response);
     if (!transfer->has_read) {
       const std::vector<std::int64_t> balances = balances_in(response);
-      const bool is_good = record.outcome == Outcome::done && balances.size() == account_count;
+      const bool is_good = record.outcome == Outcome::done && balances.size() == transfer->numbers.size();
       if (record.kind == history::Kind::read) {
         if (is_good) record.value = show(balances);
         return std::nullopt;

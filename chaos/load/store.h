@@ -12,12 +12,17 @@
 
 namespace rift::chaos::load {
 
+// How a txn appends to lists. In all forms but the first, the store has lists of its own: a step
+// with Verb::add appends its value, and a get returns the elements with spaces between them.
+enum class TxnForm : std::uint8_t { compares, recipe, multi, script };
+
 // One request of a client. Availability counts attempts, so where it is judged, the store must not
 // retry unless the experiment says so.
 struct Ask {
   std::uint64_t client = 0;
   NodeId node;  // the only node that may receive it; 0: the SDK chooses
   caller::Operation request;
+  TxnForm txn_form = TxnForm::compares;
 };
 
 class Store {

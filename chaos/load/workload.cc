@@ -27,6 +27,7 @@ constexpr Entry entries[] = {
     {Workload::session, "session", "clients write keys with a TTL and read them back"},
     {Workload::deletion, "delete", "clients write keys, delete them and check whether they reappear"},
     {Workload::shopper, "shopper", "each client fills its own carts through random nodes, with plain reads and writes"},
+    {Workload::txn, "txn", "clients read and append to several lists in one transaction (cp)"},
 };
 
 Action draw_action(Workload workload, const Clients& clients, Client& client, Time scheduled, bool is_still) {
@@ -52,6 +53,8 @@ Action draw_action(Workload workload, const Clients& clients, Client& client, Ti
       return draw_deletion(clients, client);
     case Workload::shopper:
       return draw_shopper(clients, client);
+    case Workload::txn:
+      return draw_transaction(clients, client, scheduled);
   }
   return {};
 }

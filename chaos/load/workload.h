@@ -34,6 +34,7 @@ enum class Workload : std::uint8_t {
   session,   // write keys with a time to live, and look whether they are there
   deletion,  // write keys, delete them, and look whether they return
   shopper,   // fill a cart of one's own through random nodes, with plain reads and writes
+  txn,       // read and append to several lists at once (cp)
 };
 std::string_view to_string(Workload workload);  // "register", "cas", "cart", ...
 std::optional<Workload> parse_workload(std::string_view text);
@@ -44,9 +45,10 @@ constexpr std::optional<Workload> workload_of(topology::Merge merge) {
   if (merge == topology::Merge::lww) return std::nullopt;
   return merge == topology::Merge::counter ? Workload::counter : Workload::cart;
 }
-// An ap keyspace has no compare-and-set.
+// An ap keyspace has no compare-and-set and no transactions.
+constexpr bool needs_cp(Workload workload) { return workload == Workload::cas || workload == Workload::txn; }
 constexpr bool can_run_on(Workload workload, Mode mode, topology::Merge merge = topology::Merge::lww) {
-  return workload_of(merge).value_or(workload) == workload && (workload != Workload::cas || mode == Mode::cp);
+  return workload_of(merge).value_or(workload) == workload && (!needs_cp(workload) || mode == Mode::cp);
 }
 
 // The clients of one load in one keyspace.
@@ -74,7 +76,9 @@ struct Clients {
   bool speak_redis = false;
   // Numbers the next item of a cart. Different numbers give different names. Empty: at random.
   std::function<std::uint64_t(std::uint64_t cart)> next_item = nullptr;
-  Duration max_staleness{};  // of reads in a cp keyspace, in place of their level; 0: none
+  Duration max_staleness{};    // of reads in a cp keyspace, in place of their level; 0: none
+  std::uint32_t accounts = 0;  // of a wallet across partitions; 0: four in one partition
+  TxnForm txn_form = TxnForm::compares;
 };
 
 struct Client {
@@ -112,10 +116,13 @@ Action next_action(Workload workload, const Clients& clients, Client& client, Ti
 bool is_resting(std::string_view key);
 // The last few carts that get no more items from `time` on.
 std::vector<std::string> closed_carts(const Clients& clients, Time time);
+// The keys of list-append transactions, and whether a workload used them, not only a program.
+std::map<std::string, bool> lists_in(const history::History& history, std::string_view keyspace);
 
 // For the files of this room: a request and its record.
 caller::Operation request_of(const Clients& clients, Verb verb, const std::string& key);
 Action single(const Clients& clients, const Client& client, caller::Operation request);
+Compare unchanged(const Bytes& key, const Item& read);
 
 Action draw_register(const Clients& clients, Client& client, Time scheduled, bool is_still);
 Action draw_element(const Clients& clients, Client& client, Time scheduled, bool is_list);
@@ -123,6 +130,7 @@ Action draw_shopper(const Clients& clients, Client& client);
 Action draw_counter(const Clients& clients, Client& client);
 Action draw_stock(const Clients& clients, Client& client, Time scheduled);
 Action draw_wallet(const Clients& clients, Client& client);
+Action draw_transaction(const Clients& clients, Client& client, Time scheduled);
 Action draw_lock(const Clients& clients, Client& client);
 Action draw_session(const Clients& clients, Client& client);
 Action draw_deletion(const Clients& clients, Client& client);

@@ -126,6 +126,10 @@ Words words_of(const fault::Disk& f, const Geography& geography) {
 }
 Words words_of(const fault::ChangeMembers& f, const Geography& geography) {
   if (f.move == fault::MemberMove::add) return {"a new node joined the cluster", "new node", "new nodes"};
+  if (f.move == fault::MemberMove::lead)
+    return {people({f.node}, geography) + " took over as leader", "leadership transfer", "leadership transfers"};
+  if (f.move == fault::MemberMove::shrink)
+    return {"the partitions dropped replicas and regained them", "change of replicas", "changes of replicas"};
   if (f.move == fault::MemberMove::remove)
     return {people({f.node}, geography) + " left the cluster", "removed node", "removed nodes"};
   return {people({f.node}, geography) + " got a new, empty disk", "replaced disk", "replaced disks"};

@@ -72,6 +72,8 @@ SimSystem::~SimSystem() = default;
 std::string SimSystem::why_not(const experiment::Step& step) const {
   const bool is_failing = step.action == experiment::Action::disk && step.trouble == fault::DiskTrouble::failing_sync;
   if (is_failing) return "the simulator does not support failing disk syncs";
+  if (step.move == fault::MemberMove::lead || step.move == fault::MemberMove::shrink)
+    return "this change of members needs real processes";
   const auto has_clients = [](const auto& group) {
     return std::any_of(group.begin(), group.end(), [](const auto& one) { return one.role == fault::Role::clients; });
   };
@@ -216,6 +218,9 @@ void SimSystem::change_members(const fault::ChangeMembers& change) {
       store_->node_down(change.node);
       start_node(change.node);
       administrator_->replace(change.node, {});
+      return;
+    case fault::MemberMove::lead:
+    case fault::MemberMove::shrink:  // see why_not()
       return;
   }
 }

@@ -36,6 +36,23 @@ void aim_at(const std::string& keyspace, fault::Where& where) {
   }
 }
 
+bool is_txn_load(const experiment::LoadPlan& load) { return load.workload == load::Workload::txn; }
+
+// Leaves out the levels that the loads have no use for.
+Result<void> choose_levels(const std::vector<experiment::LoadPlan>& loads, Recipe& recipe) {
+  const bool has_txn = std::ranges::any_of(loads, is_txn_load);
+  const auto lacks_txn = [](const StoreLevel& level) { return !level.isolation; };
+  if (has_txn && std::ranges::all_of(recipe.levels, lacks_txn))
+    return rift::fail(Code::invalid, fmt::format("{} cannot run the workload 'txn': no level of its recipe has "
+                                                 "transactions ('isolation'); use another workload or store",
+                                                 recipe.name));
+  if (has_txn && std::ranges::all_of(loads, is_txn_load)) std::erase_if(recipe.levels, lacks_txn);
+  if (!has_txn) std::erase_if(recipe.levels, [](const StoreLevel& level) { return level.needs_txn; });
+  if (!recipe.levels.empty()) return {};
+  return rift::fail(Code::invalid,
+                    fmt::format("every level of {} needs workload = \"txn\"; add such a [[load]]", recipe.name));
+}
+
 // `names` are those of the keyspaces that stand for the first levels.
 Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std::string>& names) {
   adapted.protocol = experiment::Protocol::recipe;
@@ -54,11 +71,21 @@ Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std
     check::Demands& demands = adapted.demands.at(spec.name);
     if (has_shoppers && spec.mode == Mode::cp) demands.additions_lost = demands.lost;
   }
-  for (experiment::LoadPlan& load : adapted.loads) {
+  for (experiment::LoadPlan& load : std::exchange(adapted.loads, {})) {
     load.keyspace.clear();
     load.on_stores |= !load.has_workload && !adapted.hooks.check.empty();
     load.shape.level = load.shape.read_level = Level::unspecified;
     load.shape.max_staleness = {};
+    if (!is_txn_load(load)) {
+      adapted.loads.push_back(load);
+      continue;
+    }
+    load.shape.txn_form = load::TxnForm::recipe;
+    for (std::size_t i = 0; i < names.size(); ++i) {
+      if (!recipe.levels[i].isolation) continue;
+      adapted.loads.emplace_back(load).keyspace = names[i];
+      if (load.on_stores) break;  // its program runs only once
+    }
   }
   for (experiment::Step& step : adapted.steps) aim_at(names.front(), step.where);
   return {.experiment = std::move(adapted), .recipe = recipe};
@@ -84,6 +111,7 @@ Result<std::vector<Plan>> plan_store(const Experiment& experiment, const std::st
     std::erase_if(recipe.levels, [](const StoreLevel& level) { return level.needs_regions; });
   if (recipe.levels.empty())
     return rift::fail(Code::invalid, fmt::format("every level of {} needs regions; add [[region]] tables", store));
+  TRY(choose_levels(experiment.loads, recipe));
   std::vector<Plan> plans;
   for (const Recipe& variant : TRY(variants_of(recipe, experiment.settings)))
     plans.push_back(plan_levels(experiment, variant, level_names({recipe})));
@@ -143,6 +171,8 @@ std::string explain(const Plan& plan) {
     text +=
         fmt::format("level      {}: {}\n           promises: {}{}\n", level.name, report::printable(level.description),
                     fmt::join(level.promises, ", "), level.promises.empty() ? "none" : "");
+    if (level.isolation && std::ranges::any_of(plan.experiment.loads, is_txn_load))
+      text += fmt::format("           isolation: {}\n", to_string(*level.isolation));
   }
   for (const experiment::Step& step : plan.experiment.steps) {
     if (const std::string why = why_not_on_stores(step); !why.empty())

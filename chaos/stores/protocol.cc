@@ -38,9 +38,33 @@ Result<void> read_dump(const json& value, Dump& dump) {
   return {};
 }
 
+Result<void> read_lists(const json& steps, Results& results) {
+  const auto wrong = [] {
+    return rift::fail(Code::invalid,
+                      R"(the "value" of a txn must repeat its steps, like [["append","x","b"],["r","x",["a","b"]]])");
+  };
+  if (!steps.is_array()) return wrong();
+  results.succeeded = true;
+  for (const json& step : steps) {
+    if (!step.is_array() || step.size() != 3) return wrong();
+    Item& item = results.items.emplace_back();
+    if (step[0] == "append") continue;
+    if (step[0] != "r" || !(step[2].is_array() || step[2].is_null())) return wrong();
+    std::string list;
+    for (const json& element : step[2]) {
+      if (!element.is_string()) return wrong();
+      list += (list.empty() ? "" : " ") + element.get<std::string>();
+    }
+    if (list.size() > value_bytes_max) return rift::fail(Code::invalid, "a list exceeds 64 KiB");
+    item.value = Bytes(list);
+  }
+  return {};
+}
+
 Result<void> read_value(const std::string& f, const json& value, Reply& reply) {
   if (reply.is_ok() && f == "status") return read_status(value, reply.state);
   if (reply.is_ok() && f == "dump") return read_dump(value, reply.dump);
+  if (reply.is_ok() && f == "txn") return read_lists(value, reply.response.results.ensure());
   const bool is_needed = reply.is_ok() && (f == "read" || f == "incr");
   if (!is_needed && !(reply.has_value && reply.response.code == Code::condition_failed)) return {};
   const bool is_valid = value.is_string() || (f == "incr" ? value.is_number_integer() : value.is_null());
@@ -54,10 +78,11 @@ Result<void> read_value(const std::string& f, const json& value, Reply& reply) {
 
 }  // namespace
 
-std::optional<Call> call_for(const caller::Operation& request) {
+std::optional<Call> call_for(const caller::Operation& request, load::TxnForm form) {
+  if (request.verb == Verb::txn && form == load::TxnForm::compares) return std::nullopt;
   const std::pair<Verb, const char*> names[] = {
-      {Verb::get, "read"},       {Verb::put, "write"}, {Verb::del, "delete"},   {Verb::cas, "cas"},
-      {Verb::increment, "incr"}, {Verb::lock, "lock"}, {Verb::unlock, "unlock"}};
+      {Verb::get, "read"},       {Verb::put, "write"}, {Verb::del, "delete"},    {Verb::cas, "cas"},
+      {Verb::increment, "incr"}, {Verb::lock, "lock"}, {Verb::unlock, "unlock"}, {Verb::txn, "txn"}};
   for (const auto& [verb, name] : names) {
     if (verb == request.verb)
       return Call{.f = name, .timeout = request.deadline, .level = request.keyspace, .request = request};
@@ -69,7 +94,13 @@ std::string request_line(std::uint64_t id, const Call& call) {
   json line{{"id", id}, {"type", "invoke"}, {"f", call.f}, {"timeout_ms", in_ms(call.timeout)}};
   if (!call.level.empty()) line["level"] = call.level;
   if (call.is_final) line["final"] = true;
-  if (const auto& request = call.request) {
+  if (const auto& request = call.request; request && request->verb == Verb::txn) {
+    for (const Step& step : request->operands->then_steps) {
+      const bool reads = step.verb == Verb::get;
+      line["steps"].push_back(
+          json::array({reads ? "r" : "append", step.key.to_string(), reads ? json() : json(step.value.to_string())}));
+    }
+  } else if (request) {
     line["key"] = request->key.to_string();
     if (!request->value.empty()) line["value"] = request->value.to_string();
     if (request->operands && request->operands->ttl > Duration::zero()) line["ttl_ms"] = in_ms(request->operands->ttl);

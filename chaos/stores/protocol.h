@@ -19,7 +19,7 @@ struct Call {
   bool is_final = false;                       // a read that takes the place of a dump
 };
 // Nothing if the protocol lacks the operation.
-std::optional<Call> call_for(const caller::Operation& request);
+std::optional<Call> call_for(const caller::Operation& request, load::TxnForm form = load::TxnForm::compares);
 std::string request_line(std::uint64_t id, const Call& call);
 
 struct NodeState {

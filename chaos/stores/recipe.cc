@@ -46,7 +46,13 @@ Result<void> read_level(Table& table, std::vector<StoreLevel>& levels) {
   TRY(table.word("mode", level.mode, parse_mode, {"cp", "ap"}));
   TRY(table.flag("exclusive_locks", level.has_exclusive_locks));
   TRY(table.flag("needs_regions", level.needs_regions));
+  TRY(table.word("isolation", level.isolation, check::parse_isolation,
+                 {"strict-serializable", "serializable", "snapshot-isolation", "read-committed"}));
+  TRY(table.flag("needs_txn", level.needs_txn));
   TRY(table.end());
+  if (level.needs_txn && !level.isolation) return table.wrong("a level with 'needs_txn' needs 'isolation'");
+  if (level.isolation && level.mode == Mode::ap)
+    return table.wrong(R"(with mode = "ap", clients send no transactions; remove it, or 'isolation')");
   if (!is_name(level.name, "_-"))
     return table.wrong(fmt::format("a level needs a name of 1 to {} letters, digits, '_' and '-'", name_bytes_max));
   if (std::ranges::count(levels, level.name, &StoreLevel::name) > 0)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,7 +19,9 @@ struct StoreLevel {
   std::vector<std::string> promises;
   Mode mode = Mode::cp;  // ap: the workloads use plain reads and writes
   bool has_exclusive_locks = true;
-  bool needs_regions = false;  // an experiment without regions leaves it out
+  bool needs_regions = false;                   // an experiment without regions leaves it out
+  std::optional<check::Isolation> isolation{};  // of its transactions; nothing: it has none
+  bool needs_txn = false;                       // an experiment without that workload leaves it out
 };
 
 struct Recipe {

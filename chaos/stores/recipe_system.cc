@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "chaos/load/workload.h"
 #include "chaos/stores/probe.h"
 
 namespace rift::chaos::stores {
@@ -201,9 +202,15 @@ void RecipeSystem::add_evidence(const experiment::Inquiry& inquiry, check::Evide
   const std::string& keyspace = inquiry.keyspace.name;
   std::vector<std::string> keys;
   for (const auto& [key, operations] : check::by_key(inquiry.history.operations, keyspace)) {
-    const bool is_lock = check::model_of(operations) == check::Model::lock;
-    if (!is_lock && !inquiry.self_reported.contains(std::string(key))) keys.emplace_back(key);
+    const check::Model model = check::model_of(operations);
+    if (model != check::Model::lock && model != check::Model::txn && !inquiry.self_reported.contains(std::string(key)))
+      keys.emplace_back(key);
   }
+  for (const auto& [key, is_of_workload] : load::lists_in(inquiry.history, keyspace)) {
+    if (is_of_workload) keys.push_back(key);
+  }
+  const auto level = std::ranges::find(options_.recipe.levels, options_.levels.at(keyspace), &StoreLevel::name);
+  evidence.isolation = level->isolation.value_or(evidence.isolation);
   std::vector<Reply> dumps;
   std::string obstacle;
   const auto is_settled = cluster_->await(settle_limit, [&]() -> Result<bool> {

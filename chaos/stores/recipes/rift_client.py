@@ -27,6 +27,8 @@ class Request:
     delta: int = 0
     ttl_ms: int | None = None
     final: bool = False  # a read of the final state, which must be the store's strongest
+    # Of a txn: ["r", key, None] and ["append", key, element].
+    steps: list[list[Any]] = dataclasses.field(default_factory=list)
 
 
 @dataclasses.dataclass(frozen=True)

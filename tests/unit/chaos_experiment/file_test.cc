@@ -262,7 +262,7 @@ TEST(ExperimentFileError, OfAStep) {
   EXPECT_THAT(error_of_step("disk = \"any\"\ntrouble = \"fool\""),
               HasSubstr("'fool' is not a valid value for 'trouble'; did you mean 'full'?"));
   EXPECT_THAT(error_of_step("members = \"drop n2\""),
-              HasSubstr("'members' must have the form \"add\", \"remove n2\" or \"replace n2\""));
+              HasSubstr("'members' must have the form \"add\", \"remove n2\", \"replace n2\""));
   EXPECT_EQ(error_of_step("cut = \"leader / rest\"\nby = \"5s\""), "tea.toml:4:6: 'by' does not apply to 'cut'");
   EXPECT_THAT(error_of_step("pause = \"any\"\nrepeat = 3"),
               HasSubstr("'repeat' must be a table, such as repeat = {times = 10, every = \"12s\"}"));

@@ -83,7 +83,7 @@ TEST(Workloads, HaveNamesThatCanBeRead) {
     EXPECT_EQ(parse_workload(to_string(workload)), workload);
     EXPECT_FALSE(summary_of(workload).empty());
   }
-  EXPECT_EQ(names.size(), 11U);
+  EXPECT_EQ(names.size(), 12U);
   EXPECT_FALSE(parse_workload("").has_value());
   EXPECT_TRUE(can_run_on(Workload::cas, Mode::cp));
   EXPECT_FALSE(can_run_on(Workload::cas, Mode::ap));

@@ -81,6 +81,11 @@ func (m member) Invoke(local context.Context, r riftclient.Request) (any, error)
 	case "unlock":
 		holder, _, err := m.doIf(ctx, &r.Value, clientv3.OpDelete(key))
 		return holder, err
+	case "txn":
+		if r.Level == "serializable" {
+			return m.transact(local, r, clientv3.WithSerializable())
+		}
+		return m.transact(ctx, r)
 	case "incr":
 		return m.increment(ctx, key, r.Delta)
 	}
@@ -145,6 +150,47 @@ func (m member) increment(ctx context.Context, key string, delta int64) (string,
 		}
 	}
 	return "", err
+}
+
+// transact reads all lists at once. It then appends, on condition that none of them has changed.
+func (m member) transact(ctx context.Context, r riftclient.Request, options ...clientv3.OpOption) (any, error) {
+	var gets, puts []clientv3.Op
+	for _, step := range r.Steps {
+		gets = append(gets, clientv3.OpGet(r.Level+"/"+step[1].(string), options...))
+	}
+	response, err := m.Txn(ctx).Then(gets...).Commit()
+	if err != nil {
+		return nil, err
+	}
+	var unchanged []clientv3.Cmp
+	written := map[string]string{}
+	for i, step := range r.Steps {
+		key, list, revision := string(gets[i].KeyBytes()), "", int64(0)
+		for _, pair := range response.Responses[i].GetResponseRange().Kvs {
+			list, revision = string(pair.Value), pair.ModRevision
+		}
+		unchanged = append(unchanged, clientv3.Compare(clientv3.ModRevision(key), "=", revision))
+		if own, ok := written[key]; ok {
+			list = own
+		}
+		if step[0] == "r" {
+			r.Steps[i][2] = strings.Fields(list)
+		} else {
+			written[key] = strings.TrimSpace(list + " " + step[2].(string))
+		}
+	}
+	for key, list := range written {
+		puts = append(puts, clientv3.OpPut(key, list))
+	}
+	if len(puts) > 0 {
+		if response, err = m.Txn(clientv3.WithRequireLeader(ctx)).If(unchanged...).Then(puts...).Commit(); err != nil {
+			return nil, err
+		}
+		if !response.Succeeded {
+			return nil, riftclient.ErrCondition
+		}
+	}
+	return r.Steps, nil
 }
 
 func (m member) status(ctx context.Context) (any, error) {

@@ -33,6 +33,12 @@ INCREMENT = """
     ON CONFLICT (level, key) DO UPDATE SET value = (coalesce(rift_kv.value::bigint, 0) + %(delta)s)::text RETURNING value"""
 ROW = f"level = %(level)s AND key = %(key)s AND {LIVE}"
 READ = f"SELECT (SELECT value FROM rift_kv WHERE {ROW}), pg_is_in_recovery()"
+APPEND = """
+    INSERT INTO rift_kv VALUES (%(level)s, %(key)s, %(value)s, 'infinity')
+    ON CONFLICT (level, key) DO UPDATE SET value = rift_kv.value || ' ' || excluded.value"""
+# A deadlock must end well before the request's timeout.
+BEGIN = "BEGIN ISOLATION LEVEL {}; SET LOCAL deadlock_timeout = '50ms'"
+THINK_TIME = 0.02  # before COMMIT, so that transactions overlap even under a light load
 # The name of a WAL file begins with the timeline, which grows with each promotion.
 STATUS = """
     SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END,
@@ -121,9 +127,26 @@ class Connection:
     def execute(self, sql: str, request: Request, deadline: float) -> list[Any]:
         with hanging_up(self.driver, deadline):
             cursor = self.driver.execute(sql, vars(request))
+            rows = cursor.fetchall() if cursor.description else []
+            if request.steps:
+                rows = self.finish_transaction(request)
         if self.warnings:  # such as "canceling wait for synchronous replication"
             raise RuntimeError(self.warnings[0])
-        return cursor.fetchall() if cursor.description else []
+        return rows
+
+    def finish_transaction(self, request: Request) -> list[Any]:
+        """Returns the steps with their results, or none after a conflict."""
+        done = []
+        try:
+            for f, key, element in request.steps:
+                cursor = self.driver.execute(READ if f == "r" else APPEND, {"level": request.level, "key": key, "value": element})
+                done.append([f, key, (cursor.fetchall()[0][0] or "").split() if f == "r" else element])
+            time.sleep(THINK_TIME)
+            self.driver.commit()
+        except (psycopg.errors.SerializationFailure, psycopg.errors.DeadlockDetected):
+            self.driver.rollback()
+            return []
+        return done
 
 
 class Pool:
@@ -202,6 +225,11 @@ class Client:
         if request.expected is None:
             return self.lock(request)
         self.change_if(f"UPDATE rift_kv SET value = %(value)s WHERE {ROW} AND value = %(expected)s", request)
+
+    def txn(self, request: Request) -> list[Any]:
+        if steps := self.pool.on_primary(BEGIN.format(request.level.replace("-", " ")), request):
+            return steps
+        raise Mismatch()
 
     def lock(self, request: Request) -> None:
         self.change_if(f"{UPSERT} WHERE NOT {LIVE}", request)

@@ -98,6 +98,9 @@ class Client:
         server = direct(OWN_SERVER, request.timeout_ms)
         keys = server.keys(f"{request.level}/*")
         values = server.mget(keys) if keys else []
+        # MGET returns nothing for a list.
+        values = [" ".join(server.lrange(key, 0, -1)) if value is None and server.type(key) == "list" else value
+                  for key, value in zip(keys, values)]
         return {key.partition("/")[2]: value for key, value in zip(keys, values) if value is not None}
 
     def read(self, request: Request) -> str | None:
@@ -117,6 +120,15 @@ class Client:
         found = primary(request.timeout_ms).eval(SWAP, 1, key_of(request), request.value, *expected)
         if found != request.expected:
             raise Mismatch(found)
+
+    def txn(self, request: Request) -> list[list[Any]]:
+        multi = primary(request.timeout_ms).pipeline(transaction=True)
+        for f, key, element in request.steps:
+            if f == "r":
+                multi.lrange(f"{request.level}/{key}", 0, -1)
+            else:
+                multi.rpush(f"{request.level}/{key}", element)
+        return [[f, key, result if f == "r" else element] for (f, key, element), result in zip(request.steps, multi.execute())]
 
     def lock(self, request: Request) -> None:
         if not primary(request.timeout_ms).set(key_of(request), request.value, nx=True, px=request.ttl_ms):

@@ -18,6 +18,7 @@ type Request struct {
 	ID                   uint64
 	F, Level, Key, Value string
 	Expected             *string
+	Steps                [][3]any // of a txn: {"r", key, nil} and {"append", key, element}
 	Delta                int64
 	TTL                  int64 `json:"ttl_ms"`
 	Timeout              int64 `json:"timeout_ms"`
