@@ -1,6 +1,8 @@
 #include "chaos/check/availability.h"
 
-#include "chaos/check/model.h"
+#include <unordered_map>
+
+#include "history/txn.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -81,18 +83,22 @@ SideAvailability availability_of(std::span<const Operation> operations, std::str
 
 std::uint64_t contended_keys(std::span<const Operation> operations, std::string_view keyspace,
                              const Timeline& timeline) {
-  std::uint64_t contended = 0;
-  for (const auto& [key, ops] : by_key(operations, keyspace)) {
+  struct Use {
     bool on_majority = false, on_minority = false, is_written = false;
-    for (const Operation* op : ops) {
-      if (!timeline.is_cut_at(op->scheduled)) continue;
-      const Side side = timeline.side_of(op->node);
-      on_majority |= side == Side::majority;
-      on_minority |= side == Side::minority;
-      is_written |= is_write(*op);
-    }
-    contended += on_majority && on_minority && is_written ? 1 : 0;
+  };
+  std::unordered_map<std::string, Use> uses;
+  for (const Operation& op : operations) {
+    if (op.keyspace != keyspace || !timeline.is_cut_at(op.scheduled)) continue;
+    const auto note = [side = timeline.side_of(op.node)](Use& use, bool writes) {
+      use.on_majority |= side == Side::majority;
+      use.on_minority |= side == Side::minority;
+      use.is_written |= writes;
+    };
+    if (op.kind != Kind::txn) note(uses[op.key.str()], is_write(op));
+    for (const history::MicroOp& step : history::steps_of(op)) note(uses[step.key], step.kind == Kind::append);
   }
+  std::uint64_t contended = 0;
+  for (const auto& [key, use] : uses) contended += use.on_majority && use.on_minority && use.is_written ? 1 : 0;
   return contended;
 }
 

@@ -40,6 +40,20 @@ Ordered promise_in(const History& history, std::string_view keyspace) {
   return is_ap ? Ordered::none : Ordered::above_one;
 }
 
+constexpr std::string_view isolation_note = "promises_isolation ";
+
+// Returns nothing if the transactions were promised no level.
+std::optional<Isolation> isolation_in(const History& history, const KeyspaceVerdict& judged,
+                                      const BareOptions& options) {
+  if (options.isolation) return options.isolation;
+  for (const FaultRecord& record : history.faults) {
+    if (options.mode || record.keyspace != judged.keyspace || !record.name.starts_with(isolation_note)) continue;
+    const std::string name = record.name.substr(isolation_note.size());
+    if (name == "none" || parse_isolation(name)) return parse_isolation(name);
+  }
+  return judged.mode == Mode::cp ? std::optional(Isolation::strict_serializable) : std::nullopt;
+}
+
 // Even without an order, a counter stays between the sum of its negative and of its positive adds.
 void find_impossible_counts(const History& history, std::string_view keyspace, std::vector<std::uint64_t>& phantoms) {
   for (const auto& [key, operations] : by_key(history.operations, keyspace, Model::counter)) {
@@ -94,6 +108,7 @@ VisibilityReport visibility_in(const History& history, const KeyspaceVerdict& ju
 
 Verdict verdict_on(Row& row, const Evidence& evidence, const Sufficiency& sufficiency, bool has_broken) {
   Demands demands;
+  demands.anomalies = row.measured.isolation.is_demanded ? Violation::forbidden : Violation::ignored;
   if (evidence.mode == Mode::ap) demands.not_linearizable = demands.stale = demands.objects = Violation::ignored;
   Judgement judgement(evidence, {});
   judge_answers(judgement, row, evidence, {}, demands);
@@ -134,13 +149,18 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
     for (const Operation* read : judged_bounded_reads(history.operations, keyspace)) checked.push_back(*read);
     evidence.operations = checked;
   }
+  const std::optional<Isolation> level = isolation_in(history, judged, options);
+  measured.isolation = check_isolation(evidence.operations, keyspace, {.promised = level.value_or(evidence.isolation)});
+  measured.isolation.is_demanded = level.has_value();
   // PASS vouches for everything, EXPECTED only for what a history without an order can show.
   const bool has_broken = measured.order() == Linearizable::no || measured.staleness.stale > 0;
   const Claims claims{.fresh_reads = !has_broken, .objects = !has_broken};
   judged.sufficiency = find_sufficiency(evidence.operations, keyspace, {.claims = claims, .faults = faults});
+  std::ranges::copy(measured.isolation.missing, std::back_inserter(judged.sufficiency.missing));
   judged.verdict = verdict_on(row, evidence, judged.sufficiency, has_broken);
   if (judged.verdict == Verdict::fail) judged.sufficiency = {};  // a violation is evidence enough
 
+  judged.isolation = std::move(measured.isolation);
   judged.staleness = std::move(measured.staleness);
   for (KeyFinding& finding : measured.linearizability.findings)
     judged.findings.push_back({Model::reg, std::move(finding)});
@@ -152,6 +172,7 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
     ++count.keys;
     count.operations += operations.size();
   }
+  if (judged.isolation.transactions > 0) judged.models[Model::txn].keys = judged.isolation.keys;
   return judged;
 }
 
@@ -241,6 +262,14 @@ FaultRecord promise_record(const Evidence& evidence, const RowFacts& facts, cons
   return {.at = evidence.timeline.end,
           .name = std::string(promise_names.at(static_cast<std::size_t>(ordered))),
           .keyspace = evidence.keyspace};
+}
+
+std::optional<FaultRecord> isolation_record(const Evidence& evidence, const RowFacts& facts, const Demands& asked) {
+  if (!has_transactions(evidence.operations, evidence.keyspace)) return std::nullopt;
+  const bool is_demanded = demands_in_force(asked, evidence, facts).anomalies == Violation::forbidden;
+  return FaultRecord{.at = evidence.timeline.end,
+                     .name = fmt::format("{}{}", isolation_note, is_demanded ? to_string(evidence.isolation) : "none"),
+                     .keyspace = evidence.keyspace};
 }
 
 std::vector<FaultRecord> visibility_records(const Evidence& evidence, const RowFacts& facts) {

@@ -48,8 +48,9 @@ HistoryVerdict judge_history(const History& history, const BareOptions& options 
 // What a keyspace has promised in a run depends on its settings and on the faults. An experiment
 // adds this record to its history, so that judge_history() holds the keyspace to the same promise.
 FaultRecord promise_record(const Evidence& evidence, const RowFacts& facts, const Demands& asked);
-// It also adds these: the regions, which levels of an ap keyspace had to overlap, and the isolation
-// of transactions.
+// Likewise for its transactions, if it has any.
+std::optional<FaultRecord> isolation_record(const Evidence& evidence, const RowFacts& facts, const Demands& asked);
+// It also adds these: the regions, and which levels of an ap keyspace had to overlap.
 std::vector<FaultRecord> visibility_records(const Evidence& evidence, const RowFacts& facts);
 
 }  // namespace rift::chaos::check

@@ -7,6 +7,7 @@
 #include "chaos/check/model.h"
 #include "chaos/check/states.h"
 #include "chaos/check/zone.h"
+#include "history/txn.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -45,8 +46,9 @@ std::vector<ForeignValue> find_foreign_values(std::span<const Operation> operati
   const auto is_account = [&wallets](std::string_view key) {
     return std::any_of(wallets.begin(), wallets.end(), [key](std::string_view name) { return key.starts_with(name); });
   };
+  const auto lists = history::keys_of_txns(operations, keyspace);
   for (const auto& [key, versions] : final_state) {
-    if (has_queue || is_account(key) || known.contains(key)) continue;
+    if (has_queue || is_account(key) || known.contains(key) || lists.contains(key)) continue;
     for (const Held& held : versions) {
       if (held.value) foreign.push_back(foreign_value(key, held.value, {}));
     }

@@ -70,18 +70,22 @@ std::string describe(const Anomaly& anomaly);  // its name and its sentences, on
 
 struct IsolationOptions {
   Isolation promised = Isolation::strict_serializable;
-  // The lists at the end, with spaces between the elements. A key that it lacks is not judged.
+  // The lists at the end, with spaces between the elements. For a key that it lacks, a read
+  // that began after all acknowledged appends takes its place. Null: no append counts as lost.
   const FinalState* final_state = nullptr;
 };
 
 struct IsolationReport {
   Isolation promised = Isolation::strict_serializable;
+  bool is_demanded = true;  // false: the judge lets these transactions break that level
   std::uint64_t transactions = 0;
   std::uint64_t committed = 0;  // done, or unknown with an append that was read
   std::uint64_t keys = 0;
-  // Done transactions that ran at the same time as another one that they depend on, or the reverse.
+  // Done transactions that began while another used one of their keys. One of the two appended to
+  // the key, and some transaction read it.
   std::uint64_t overlapping = 0;
-  std::vector<Anomaly> anomalies{};  // one of each kind found, allowed or not; the gravest first
+  std::vector<Anomaly> anomalies{};   // one of each kind found, allowed or not; the gravest first
+  std::vector<std::uint64_t> lost{};  // the done transactions with a lost append, by index
   // Why finding no violation shows nothing, one sentence each. Empty without transactions.
   std::vector<std::string> missing{};
 

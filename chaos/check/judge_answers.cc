@@ -59,6 +59,16 @@ std::vector<ObjectFinding> promised_objects(const Measured& measured, const Evid
   return findings;
 }
 
+void judge_isolation(Judgement& judgement, const IsolationReport& report, Violation rule) {
+  judgement.add(Verdict::not_shown, rule == Violation::must_show && report.anomalies.empty(),
+                "anomalies of transactions: expected by the experiment, but not observed");
+  const Anomaly* worst = report.violation();
+  if (worst == nullptr) return;
+  // No setting allows an element from nowhere.
+  judgement.fail_if(rule == Violation::forbidden || worst->kind == AnomalyKind::garbage_read,
+                    "transactions violate {}: {}", to_string(report.promised), describe(*worst));
+}
+
 void judge_ap_answers(Judgement& judgement, const Row& run, const Demands& demands) {
   const SessionReport& sessions = run.sessions;
   judgement.need(demands.sessions == Violation::ignored || sessions.judged > 0,
@@ -98,6 +108,7 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   judgement.need(broken == objects.size() || demands.objects == Violation::ignored,
                  "{} objects could not be checked: {}", objects.size() - broken,
                  objects.empty() ? "" : objects.back().finding.reason);
+  judge_isolation(judgement, measured.isolation, demands.anomalies);
   judgement.violation(demands.elements_lost, measured.elements.lost.size(), "acknowledged elements lost");
   judgement.violation(demands.additions_lost, measured.counters.lost, "acknowledged increments lost");
   judgement.violation(demands.zombies, measured.zombies.lost.size(), "deleted keys that reappeared");

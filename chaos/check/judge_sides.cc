@@ -96,7 +96,8 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
   for (const bool writes : {false, true}) {
     const Service service = writes ? demanded.writes : demanded.reads;
     const auto is_judged = [&](const Operation& op) {
-      if (is_write(op) != writes) return false;
+      // A transaction needs what a write needs. It also stands for reads with the same demand.
+      if (is_write(op) != writes && (op.kind != Kind::txn || service != demanded.writes)) return false;
       if (demands.owned_keys_only && !has_owner_on(op, side, timeline, facts)) return false;
       if (service == Service::none) return !is_within_its_bound(op, timeline);
       return service != Service::high ||

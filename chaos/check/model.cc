@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "history/txn.h"
+
 namespace rift::chaos::check {
-namespace {
 
 // A command that was recorded at a port has its name in `error`, and a key if it may write to it.
 // The SDKs' scans and range deletes only start at their key.
@@ -13,7 +14,10 @@ bool is_unknown_write(const Operation* op) {
          (!op->value || op->value->view() == op->error.view());
 }
 
-}  // namespace
+bool has_transactions(std::span<const Operation> operations, std::string_view keyspace) {
+  return std::ranges::any_of(operations,
+                             [&](const Operation& op) { return op.kind == Kind::txn && op.keyspace == keyspace; });
+}
 
 std::string_view to_string(Model model) {
   switch (model) {
@@ -35,6 +39,8 @@ std::string_view to_string(Model model) {
       return "register with a time to live";
     case Model::queue:
       return "queue";
+    case Model::txn:
+      return "transactions";
     case Model::none:
       return "none";
   }
@@ -42,6 +48,7 @@ std::string_view to_string(Model model) {
 }
 
 Model model_of(std::span<const Operation* const> operations) {
+  if (std::ranges::find(operations, Kind::txn, &Operation::kind) != operations.end()) return Model::txn;
   if (std::ranges::any_of(operations, is_unknown_write)) return Model::none;
   bool has_register = false, has_ttl = false, is_merged = false;
   for (const Operation* op : operations) {
@@ -71,6 +78,7 @@ Model model_of(std::span<const Operation* const> operations) {
         is_merged |= op->kind == Kind::read && op->has_seen;
         has_ttl |= op->ttl != Duration::zero();
         break;
+      case Kind::txn:
       case Kind::other:
         break;
     }
@@ -83,10 +91,15 @@ ByKey::ByKey(std::span<const Operation> operations, std::string_view keyspace) {
   std::unordered_map<std::string_view, std::uint32_t> numbers;
   std::vector<std::uint32_t> chosen;  // for each operation of the keyspace, the number of its key
   std::vector<std::size_t> counts;
+  const auto is_plain = [&](const Operation& op) { return op.kind != Kind::txn && op.keyspace == keyspace; };
+  std::set<std::string, std::less<>> lists;
+  if (std::ranges::any_of(operations, is_plain)) lists = history::keys_of_txns(operations, keyspace);
   for (const Operation& op : operations) {
     if (op.keyspace != keyspace) continue;
-    const auto [at, is_new] = numbers.try_emplace(op.key, static_cast<std::uint32_t>(counts.size()));
-    if (is_new) counts.push_back(0), keys_.push_back({.key = op.key, .operations = {}});
+    // The keys of a history are UTF-8, so none has this name.
+    const std::string_view key = op.kind == Kind::txn || lists.contains(op.key.view()) ? "\xff" : op.key.view();
+    const auto [at, is_new] = numbers.try_emplace(key, static_cast<std::uint32_t>(counts.size()));
+    if (is_new) counts.push_back(0), keys_.push_back({.key = key, .operations = {}});
     ++counts[at->second];
     chosen.push_back(at->second);
   }

@@ -25,6 +25,10 @@ enum class Model : std::uint8_t {
 };
 std::string_view to_string(Model model);  // "register", "set", ...
 
+// Whether the operation may have changed its key in a way that no checker knows.
+bool is_unknown_write(const Operation* op);
+bool has_transactions(std::span<const Operation> operations, std::string_view keyspace);
+
 // `operations` are those of one key.
 Model model_of(std::span<const Operation* const> operations);
 
@@ -34,7 +38,8 @@ struct OfKey {
   std::span<const Operation* const> operations;
 };
 
-// The operations of a keyspace, grouped by key. The keys are in no particular order.
+// The operations of a keyspace, grouped by key. The keys are in no particular order. Transactions
+// and all other operations on their keys form one group.
 class ByKey {
  public:
   ByKey(std::span<const Operation> operations, std::string_view keyspace);

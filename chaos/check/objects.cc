@@ -28,6 +28,7 @@ KeyFinding check_object(Model model, const ObjectKey& object) {
     case Model::queue:
       return check_queue(object);
     case Model::reg:
+    case Model::txn:
     case Model::none:
       break;
   }
@@ -94,7 +95,7 @@ ObjectsReport check_objects(std::span<const Operation> operations, std::string_v
   std::optional<Duration> standstill;
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
     const Model model = model_of(ops);
-    if (model == Model::reg || model == Model::none) continue;
+    if (model == Model::reg || model == Model::txn || model == Model::none) continue;
     ++report.keys;
     report.operations += ops.size();
     ObjectKey object{.key = std::string(key), .operations = ops, .reads = {}, .expiry = expiry, .budget = &budget};

@@ -69,6 +69,7 @@ void end_with_own_reads(const std::set<std::string>& keys, bool are_reads_fresh,
   for (const auto& [name, operations] : by_key(evidence.operations, evidence.keyspace)) {
     const std::string key(name);
     const Model model = model_of(operations);
+    if (model == Model::txn) continue;  // check_isolation() finds their last reads
     const bool lasts =
         model != Model::lock && model != Model::expiring && model != Model::queue && model != Model::none;
     const Operation* read = lasts && keys.contains(key) ? find_own_final_read(operations, healed) : nullptr;

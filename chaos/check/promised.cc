@@ -77,6 +77,7 @@ Demands demands_in_force(Demands demands, const Evidence& evidence, const RowFac
   for (Violation* rule : {&demands.not_linearizable, &demands.stale, &demands.objects, &demands.sessions})
     settle(*rule, are_reads_fresh);
   settle(demands.lost, !facts.may_have_forgotten);
+  settle(demands.anomalies, demands.lost == Violation::forbidden);
   if (facts.may_have_forgotten && evidence.mode == Mode::cp) demands.raft_assumptions_hold = false;
   return demands;
 }

@@ -77,7 +77,7 @@ std::vector<std::uint64_t> find_reads_that_go_back(std::span<const Operation> op
     for (auto& [client, reads] : std::exchange(readers, {})) find_broken(std::move(reads), broken);
   };
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
-    add_reads(ops, readers);
+    if (model_of(ops) != Model::txn) add_reads(ops, readers);
     if (revisions == Revisions::of_key) judge_readers();
   }
   judge_readers();

@@ -90,7 +90,7 @@ bool has_broken(const Row& run, const Demands& demands) {
   const bool is_unordered = m.linearizability.answer == Linearizable::no || !run.reads_back.empty();
   return wants_a_violation(demands) || is_unordered || m.staleness.stale > 0 || !m.lost.lost.empty() ||
          !m.vanished.lost.empty() || !m.elements.lost.empty() || m.counters.lost > 0 || !m.zombies.lost.empty() ||
-         has_broken_object(m) || run.sessions.broken() > 0;
+         has_broken_object(m) || run.sessions.broken() > 0 || !m.isolation.anomalies.empty();
 }
 
 // PASS vouches for everything, EXPECTED only for what the demands name.
@@ -128,6 +128,9 @@ void choose_witness(Row& row) {
     show(m.linearizability.findings.front().witness, m.linearizability.findings.front().reason);
   } else if (has_broken_object(m)) {
     show(m.objects.findings.front().finding.witness, m.objects.findings.front().finding.reason);
+  } else if (!m.isolation.anomalies.empty()) {
+    show({}, describe(m.isolation.anomalies.front()));
+    for (const auto& txn : m.isolation.anomalies.front().transactions) row.witness.push_back(txn.index);
   } else if (!m.lost.lost.empty()) {
     show(m.lost.lost, "these acknowledged writes were lost");
   } else if (row.mode == Mode::cp && !m.minority.late_done_witness.empty()) {
@@ -168,9 +171,9 @@ std::vector<std::string> unproven_faults(std::span<const LinkProof> links, std::
 }
 
 bool wants_a_violation(const Demands& demands) {
-  const auto rules = {demands.not_linearizable, demands.stale,           demands.lost,
-                      demands.sessions,         demands.sequential_lost, demands.elements_lost,
-                      demands.objects,          demands.additions_lost,  demands.zombies};
+  const auto rules = {demands.not_linearizable, demands.stale,         demands.lost,    demands.sessions,
+                      demands.sequential_lost,  demands.elements_lost, demands.objects, demands.additions_lost,
+                      demands.zombies,          demands.anomalies};
   return std::find(rules.begin(), rules.end(), Violation::must_show) != rules.end();
 }
 
@@ -188,6 +191,7 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   run.terms_grown = facts.terms_grown;
   run.caught_up_after = facts.caught_up_after;
   run.measured = measure(evidence);
+  run.measured.isolation.is_demanded = demands.anomalies == Violation::forbidden;
   measure_row(run, evidence, demands);
   run.visibility = check_visibility(evidence, facts, demands);
   const SideAvailability healed = measure_healed(evidence, facts);
@@ -195,6 +199,7 @@ Row judge(const Evidence& evidence, const RowFacts& facts, const Demands& asked)
   run.measured.sufficiency = find_sufficiency(
       evidence.operations, evidence.keyspace,
       {.claims = claims_of(run, demands), .faults = evidence.faults, .has_final_state = run.measured.has_final_state});
+  std::ranges::copy(run.measured.isolation.missing, std::back_inserter(run.measured.sufficiency.missing));
 
   Judgement judgement(evidence, facts);
   judgement.need(facts.bypass.empty(), "{}", facts.bypass);

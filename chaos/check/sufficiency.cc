@@ -49,14 +49,15 @@ std::string requests_named(Kind kind, std::uint64_t count) {
 
 // Other tools record a condition that did not hold as a plain failure, without a code.
 bool may_be_mismatch(const Operation& op) {
-  const bool has_condition = op.kind == Kind::cas || op.kind == Kind::buy || op.kind == Kind::lock;
+  const bool has_condition =
+      op.kind == Kind::cas || op.kind == Kind::buy || op.kind == Kind::lock || op.kind == Kind::txn;
   return has_condition && op.outcome == Outcome::not_done && op.code == Code::ok;
 }
 
 // Whether the response depends on what the key held.
 bool reveals_state(const Operation& op) {
   const bool always = op.kind == Kind::read || op.kind == Kind::cas || op.kind == Kind::buy || op.kind == Kind::lock ||
-                      op.kind == Kind::run;
+                      op.kind == Kind::run || (op.kind == Kind::txn && op.outcome == Outcome::done);
   return is_answered(op) && (always || op.has_seen || op.expected.has_value());
 }
 

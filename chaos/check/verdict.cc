@@ -106,6 +106,7 @@ std::string_view to_string(Verdict verdict) {
 
 Linearizable Measured::order() const {
   if (!elements.lost.empty() || counters.lost > 0 || !zombies.lost.empty()) return Linearizable::no;
+  if (!isolation.anomalies.empty()) return Linearizable::no;
   if (objects.findings.empty() || linearizability.answer == Linearizable::no) return linearizability.answer;
   return objects.findings.front().finding.answer;  // the violations come first
 }
@@ -144,7 +145,10 @@ Measured measure(const Evidence& evidence) {
   if (m.has_final_state) measure_known_end(evidence, m);
   m.jobs = find_jobs(operations, evidence.keyspace);
   m.lost.lost.insert(m.lost.lost.end(), m.jobs.lost_enqueues.begin(), m.jobs.lost_enqueues.end());
-  if (!m.jobs.lost.empty()) std::ranges::sort(m.lost.lost);
+  m.isolation =
+      check_isolation(operations, evidence.keyspace, {.promised = evidence.isolation, .final_state = final_state});
+  m.lost.lost.insert(m.lost.lost.end(), m.isolation.lost.begin(), m.isolation.lost.end());
+  if (!m.jobs.lost.empty() || !m.isolation.lost.empty()) std::ranges::sort(m.lost.lost);
   m.convergence = find_convergence(operations, evidence.keyspace, timeline.heal, evidence.samples);
   m.contended_keys = contended_keys(operations, evidence.keyspace, timeline);
   const auto weakest = std::min_element(evidence.links.begin(), evidence.links.end(),

@@ -327,6 +327,7 @@ class Driver {
     if (demands.owned_keys_only) facts.homes = homes_of(spec.name);
     check::Row row = check::judge(evidence, facts, demands);
     recorder_.fault(check::promise_record(evidence, facts, demands));
+    if (auto note = check::isolation_record(evidence, facts, demands)) recorder_.fault(std::move(*note));
     for (auto& note : check::visibility_records(evidence, facts)) recorder_.fault(std::move(note));
     if (experiment_.protocol != Protocol::grpc) note_unsupported(row);
     if (row.verdict == check::Verdict::fail && !experiment_.hooks.setup.empty() && !self_reported_[spec.name].empty())

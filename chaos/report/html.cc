@@ -181,8 +181,8 @@ std::string overview_html(const Story& story) {
 }
 
 std::string appendix_html(const Story& story) {
-  return verdicts_html(story) + latency_html(story) + promises_html(story) + objects_html(story) + course_html(story) +
-         faults_html(story) + source_html(story);
+  return isolation_html(story) + verdicts_html(story) + latency_html(story) + promises_html(story) +
+         objects_html(story) + course_html(story) + faults_html(story) + source_html(story);
 }
 
 std::string html(const Story& story) {

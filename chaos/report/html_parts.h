@@ -30,13 +30,14 @@ std::string page_html(std::string_view subject, const Story& story, const std::s
 std::string more_html(std::size_t shown, std::size_t all);
 constexpr std::size_t rows_max = 200;  // of each table
 
-std::string overview_html(const Story& story);  // a card for each keyspace, and the lanes
-std::string appendix_html(const Story& story);  // all that follows the losses
-std::string losses_html(const Story& story);    // the comics, and what was lost, by name
-std::string objects_html(const Story& story);   // carts, counters, locks that broke
-std::string promises_html(const Story& story);  // what was promised and what was seen
-std::string verdicts_html(const Story& story);  // the figures behind it
-std::string course_html(const Story& story);    // speed, old values, hints and leaders over time
+std::string overview_html(const Story& story);   // a card for each keyspace, and the lanes
+std::string appendix_html(const Story& story);   // all that follows the losses
+std::string losses_html(const Story& story);     // the comics, and what was lost, by name
+std::string objects_html(const Story& story);    // carts, counters, locks that broke
+std::string isolation_html(const Story& story);  // the anomalies of transactions
+std::string promises_html(const Story& story);   // what was promised and what was seen
+std::string verdicts_html(const Story& story);   // the figures behind it
+std::string course_html(const Story& story);     // speed, old values, hints and leaders over time
 std::string faults_html(const Story& story);
 std::string source_html(const Story& story);  // the experiment, and how to repeat it
 

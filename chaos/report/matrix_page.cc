@@ -72,6 +72,7 @@ std::string cost_of(const check::Row& row) {
   add(m.elements.lost.size(), "lost items");
   add(m.staleness.stale, "stale reads");
   add(m.objects.findings.size(), "non-linearizable objects");
+  for (const check::Anomaly& anomaly : m.isolation.anomalies) parts.emplace_back(to_string(anomaly.kind));
   add(row.sessions.broken(), "session violations");
   std::string text;
   for (const std::string& part : parts) text += (text.empty() ? "" : ", ") + part;

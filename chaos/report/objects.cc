@@ -46,6 +46,7 @@ std::string tell_anomaly(Model model, const Findings& findings) {
     case Model::queue:
       return say("queue", "queues", "lost jobs");
     case Model::reg:
+    case Model::txn:
     case Model::none:
       break;
   }

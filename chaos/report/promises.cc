@@ -25,7 +25,7 @@ std::uint64_t broken_keys(const check::Measured& m) {
 }
 
 Promise judge_order(const check::Measured& m) {
-  const std::uint64_t keys = m.linearizability.keys + m.objects.keys, broken = broken_keys(m);
+  const std::uint64_t keys = m.linearizability.keys + m.objects.keys + m.isolation.keys, broken = broken_keys(m);
   if (m.order() == Linearizable::no)
     return {.seen = Seen::broken,
             .why = broken == 0 ? "" : fmt::format("{} of {}", grouped(broken), counted(keys, "key", "keys"))};
@@ -137,7 +137,9 @@ Promises judge_promises(const check::Row& row, const Costs& costs, const experim
   for (Promise& promise : promises) {
     if (promise.seen == Seen::held && !row.measured.sufficiency.is_enough()) promise = {.why = "too little evidence"};
   }
-  promises[0].is_made = is_ordered;
+  const check::IsolationReport& txns = row.measured.isolation;
+  const bool is_strict = txns.is_demanded && txns.promised == check::Isolation::strict_serializable;
+  promises[0].is_made = is_ordered && (txns.transactions == 0 || is_strict);
   promises[1].is_made = promises[2].is_made = is_ordered || (row.mode == Mode::ap && experiment.tokens);
   promises[3].is_made = row.store.empty();
   promises[4].is_made = is_made("durable", row.must_keep_writes);

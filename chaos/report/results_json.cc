@@ -4,6 +4,7 @@
 
 #include "chaos/check/ap_version.h"
 #include "chaos/check/elements.h"
+#include "chaos/report/anomalies.h"
 #include "chaos/report/comparison.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/fault_words.h"
@@ -257,7 +258,7 @@ Json row_json(const check::Row& row) {
   const bool is_shown = m.sufficiency.is_enough() || m.order() == check::Linearizable::no;
   out["linearizable"] = m.coverage.checked > 0 && is_shown ? linearizable(m.order()) : Json();
   put_coverage(out, m.coverage);
-  out["operations"] = number(m.linearizability.operations + m.objects.operations);
+  out["operations"] = number(m.linearizability.operations + m.objects.operations + m.isolation.transactions);
   out["contended_keys"] = number(m.contended_keys);
   out["sides"] = {{"majority", side(m.majority)}, {"minority", side(m.minority)}};
   out["availability"] = {{"majority", share_json(m.majority.all)}, {"minority", share_json(m.minority.all)}};
@@ -279,6 +280,7 @@ Json row_json(const check::Row& row) {
   out["lost_additions"] = m.has_final_state ? Json(number(m.counters.lost)) : Json();
   out["zombies"] = m.has_final_state ? Json(number(m.zombies.lost.size())) : Json();
   out["broken_objects"] = broken_json(m.objects);
+  if (m.isolation.transactions > 0) out["isolation"] = Json::parse(isolation_json(m.isolation));
   if (m.jobs.acknowledged > 0) {
     out["lost_jobs"] = m.jobs.lost;
     out["repeated_jobs"] = m.jobs.repeated;

@@ -8,6 +8,7 @@
 
 #include "base/node_list.h"
 #include "base/text.h"
+#include "chaos/report/anomalies.h"
 #include "chaos/report/columns.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/objects.h"
@@ -60,6 +61,7 @@ std::vector<std::string> tell_lost(const check::Measured& m, const Costs& costs,
   if (m.counters.surplus > 0)
     parts.push_back(fmt::format("the counters exceed the sum of all increments by {}", grouped(m.counters.surplus)));
   for (std::string& broken : tell_broken(m)) parts.push_back(std::move(broken));
+  if (!m.isolation.anomalies.empty()) parts.push_back(tell_anomalies(m.isolation));
   return parts;
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "chaos/report/anomalies.h"
 #include "chaos/report/application.h"
 #include "chaos/report/columns.h"
 #include "chaos/report/conditions.h"
@@ -112,6 +113,10 @@ std::string rows_text(const Story& story, const TableOptions& options) {
   for (const check::Row& row : story.results.rows) {
     for (const std::string& reason : row.reasons)
       text += wrapped(fmt::format("{}: {}", row_name(row), printable(reason)), table_width, indent) + '\n';
+  }
+  for (const check::Row& row : story.results.rows) {
+    if (row.measured.isolation.transactions > 0)
+      text += fmt::format("\n{}:\n{}", row_name(row), isolation_text(row.measured.isolation));
   }
   return text;
 }

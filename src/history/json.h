@@ -24,6 +24,7 @@ class JsonWriter {
   // Writes the number as a string, because readers that store numbers as doubles lose digits.
   JsonWriter& number_text(std::uint64_t value);
   JsonWriter& null();
+  JsonWriter& source(std::string_view json);  // a value that is valid JSON already
   std::string take();
 
  private:

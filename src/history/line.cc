@@ -56,6 +56,10 @@ class LineReader {
     }
     if (!json_.at_end()) return wrong("unexpected text after the JSON object");
     if (!line_.type) return wrong("\"type\" is missing: invoke, ok, fail or info");
+    // Elle's histories need not name their only function.
+    if (line_.f.empty() && !line_.value.items.empty() && line_.value.items[0].items.size() == 3 && !line_.is_nemesis)
+      line_.f = "txn";
+    if (line_.f == "txn") line_.steps = at_value_.source_of_value().value_or("");
     return std::move(line_);
   }
 
@@ -70,7 +74,7 @@ class LineReader {
     if (key == "process") return process();
     if (key == "type") return type();
     if (key == "f") return text(line_.f);
-    if (key == "value") return datum(line_.value = {}, 0);
+    if (key == "value") return at_value_ = json_, datum(line_.value = {}, 0);
     if (key == "ks") return shared(op.keyspace);
     if (key == "node") return node(op.node);
     if (key == "side") return one_of(op.side, {Side::none, Side::majority, Side::minority});
@@ -242,6 +246,7 @@ class LineReader {
   }
 
   JsonScanner json_;
+  JsonScanner at_value_{""};
   TextPool& texts_;
   std::string name_;
   std::string buffer_;

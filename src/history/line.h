@@ -34,7 +34,8 @@ struct Line {
   std::optional<std::int64_t> time{};
   std::optional<std::int64_t> start{};  // of an operation that is one line
   Datum value;
-  Operation op;  // the other fields
+  std::string_view steps;  // of a txn: its value, within the text of the line
+  Operation op;            // the other fields
   std::vector<LinkProof> links;
 };
 

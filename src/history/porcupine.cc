@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "history/json.h"
+#include "history/txn.h"
 
 namespace rift::history {
 namespace {
@@ -18,7 +19,8 @@ std::string line_of(const Operation& op) {
   json.begin_object().key("ClientId").number(op.process);
   json.key("Input").begin_object();
   json.key("op").string(to_string(op.kind)).key("keyspace").string(op.keyspace).key("key").string(op.key);
-  if (is_write(op)) put(json, "value", op.value);
+  if (op.kind == Kind::txn) json.key("steps").source(txn_value(steps_of(op)));
+  if (is_write(op) && op.kind != Kind::txn) put(json, "value", op.value);
   if (op.kind == Kind::cas) put(json, "expected", op.expected);
   if (op.kind == Kind::increment) json.key("amount").number(op.amount);
   json.end_object();
@@ -39,7 +41,8 @@ std::size_t write_porcupine(const History& history, const std::function<void(std
   sink("[");
   for (const Operation& op : history.operations) {
     const bool shows_nothing = op.kind == Kind::other || (op.outcome == Outcome::not_done && !is_answered(op)) ||
-                               (op.kind == Kind::read && op.outcome != Outcome::done);
+                               (op.kind == Kind::read && op.outcome != Outcome::done) ||
+                               (op.kind == Kind::txn && op.outcome == Outcome::not_done);
     if (shows_nothing) continue;
     sink(count++ == 0 ? "\n" : ",\n");
     sink(line_of(op));

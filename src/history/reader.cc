@@ -7,6 +7,7 @@
 #include "history/adds.h"
 #include "history/line.h"
 #include "history/lines.h"
+#include "history/txn.h"
 
 namespace rift::history {
 namespace {
@@ -19,10 +20,9 @@ tl::unexpected<Error> refuse(std::string why) { return rift::fail(Code::invalid,
 
 Result<Kind> kind_of(const Line& line) {
   if (const auto kind = parse_kind(line.f)) return *kind;
-  if (line.f == "txn") return refuse("transactions on several keys, as Elle takes them, cannot be checked");
   return refuse(
       fmt::format("unknown operation \"{}\"; expected read, write, cas, delete, add, append, incr, buy, "
-                  "lock, unlock, transfer, enqueue, run or other",
+                  "lock, unlock, transfer, enqueue, run, txn or other",
                   line.f));
 }
 
@@ -44,6 +44,12 @@ std::string join(const std::vector<Datum>& items, Kind kind) {
   }
   const bool is_element = kind == Kind::add || kind == Kind::append || kind == Kind::increment;
   return !is_element && parse_integer<std::int64_t>(text) ? '[' + text + ']' : text;
+}
+
+bool have_same_steps(const Operation& asked, const Operation& answered) {
+  return std::ranges::equal(steps_of(asked), steps_of(answered), [](const MicroOp& a, const MicroOp& b) {
+    return a.kind == b.kind && a.key == b.key && a.element == b.element;
+  });
 }
 
 // The sides of a cut are lists of nodes. Other tools describe their faults in other ways.
@@ -118,6 +124,7 @@ class HistoryReader::Impl {
   // The first operation decides whether the history has keys. If the others differed, a pair could
   // mean two things.
   Result<void> interpret_invocation(Line& line) {
+    if (line.op.kind == Kind::txn) return interpret(line);
     const bool is_result = line.op.kind == Kind::read && line.type == LineType::ok;
     const bool is_open = is_result && has_keys_ == false;  // a set may look like [key, value]
     const bool has_key = !is_open && names_key(line.op.kind, line.value);
@@ -133,6 +140,7 @@ class HistoryReader::Impl {
   }
 
   Result<void> interpret(Line& line) {
+    if (line.op.kind == Kind::txn) return take_steps(line);
     const Datum& value = line.value;
     if (value.shape == Shape::missing) {
       if (has_keys_ == false && line.op.kind == Kind::read && line.type == LineType::invoke) return {};
@@ -146,6 +154,13 @@ class HistoryReader::Impl {
           "objects are no keys and no values");
     TRY(take_key(key, line.op));
     return value.items.size() == 2 ? take_value(value.items[1], line.op) : take_value({.shape = Shape::null}, line.op);
+  }
+
+  Result<void> take_steps(Line& line) {
+    line.op.value = txn_value(TRY(parse_txn(line.steps)));
+    Operation of_step;
+    for (const Datum& step : line.value.items) TRY(take_key(step.items[1], of_step));
+    return {};
   }
 
   Result<void> take_key(const Datum& key, Operation& op) {
@@ -216,7 +231,8 @@ class HistoryReader::Impl {
     } else if (line.value.is_list()) {
       (void)interpret(line);  // the value of a failure may be anything, such as its cause
     }
-    if (op.kind != line.op.kind || op.key != line.op.key)
+    if (op.kind != line.op.kind || op.key != line.op.key ||
+        (line.type == LineType::ok && !have_same_steps(op, line.op)))
       return refuse("the completion does not match the pending operation of its process");
     return complete(line);
   }
@@ -227,7 +243,7 @@ class HistoryReader::Impl {
     op.completion_index = line.op.index;
     op.complete = Time(Duration(*line.time));
     if (op.complete < op.invoke) return refuse("an operation ends before it begins");
-    if (op.kind == Kind::read) op.value = line.op.value;
+    if (op.kind == Kind::read || (op.kind == Kind::txn && line.type == LineType::ok)) op.value = line.op.value;
     op.is_number = line.op.is_number;
     op.code = line.op.code;
     op.error = line.op.error;

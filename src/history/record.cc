@@ -130,8 +130,9 @@ void note_answer(Operation& op, const Response& response) {
     op.seen = std::to_string(response.collection->values.size());
   }
   const bool shows_number = op.kind == Kind::increment && op.outcome == Outcome::done;
-  // A delete without a version found nothing to delete.
-  if (op.kind == Kind::erase && op.outcome == Outcome::done) op.has_seen = op.version.empty();
+  // A delete without a version found nothing to delete, unless it says otherwise: a transaction
+  // across partitions may answer before its writes have their revisions.
+  if (op.kind == Kind::erase && op.outcome == Outcome::done) op.has_seen = op.version.empty() && !response.found;
   if ((op.kind == Kind::cas && op.code == Code::condition_failed) || shows_number) {
     // A repeated answer may lack the value, if that was too large to be kept.
     op.has_seen = !response.receipt.duplicate || !response.value.empty();

@@ -2,6 +2,7 @@
 // the steps as Jepsen writes them: [["append","x",3],["r","y",[1,2]]]. Pure functions.
 #pragma once
 
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,5 +25,7 @@ struct MicroOp {
 Text txn_value(std::span<const MicroOp> steps);
 // Accepts untrusted text. Error: invalid.
 Result<std::vector<MicroOp>> parse_txn(std::string_view value);
+std::vector<MicroOp> steps_of(const Operation& op);  // none unless it is a transaction
+std::set<std::string, std::less<>> keys_of_txns(std::span<const Operation> operations, std::string_view keyspace);
 
 }  // namespace rift::history

@@ -2,6 +2,7 @@
 
 #include "history/json.h"
 #include "history/lines.h"
+#include "history/txn.h"
 
 namespace rift::history {
 namespace {
@@ -25,6 +26,12 @@ void put(JsonWriter& json, const Value& value) { value ? json.string(*value) : j
 // Writes the value as Jepsen does for one register among many: [key, value]. For a compare-and-set,
 // the value is [expected, new].
 void put_value(JsonWriter& json, const Operation& op, bool is_invocation) {
+  if (op.kind == Kind::txn) {
+    std::vector<MicroOp> steps = steps_of(op);
+    for (MicroOp& step : steps) step.list.resize(is_invocation ? 0 : step.list.size());
+    json.key("value").source(txn_value(steps));
+    return;
+  }
   json.key("value").begin_array().string(op.key);
   if (op.kind == Kind::cas) {
     json.begin_array();

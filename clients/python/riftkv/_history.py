@@ -134,7 +134,7 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
             line["seen"] = str(len(reply.collection.values))
     if (is_done and asked["f"] == "incr") or (has_failed and asked["f"] == "cas" and not reply.receipt.duplicate):
         line["seen"] = found
-    if is_done and asked["f"] == "delete" and not version:  # it found nothing to delete
+    if is_done and asked["f"] == "delete" and not version and not reply.found:  # nothing to delete
         line["seen"] = None
     return line
 

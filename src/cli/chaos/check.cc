@@ -10,6 +10,7 @@
 #include "base/text_file.h"
 #include "chaos/check/bare_history.h"
 #include "chaos/load/recorder.h"
+#include "chaos/report/anomalies.h"
 #include "chaos/report/words.h"
 #include "cli/chaos/verdict_exit.h"
 #include "cli/commands.h"
@@ -37,6 +38,7 @@ constexpr int search_budget_max = 100'000;
 struct CheckOptions {
   std::vector<std::string> paths;
   std::string mode;  // empty: by the versions in the history
+  std::string isolation;
   std::string as;
   bool is_in_order = false;
   std::uint32_t search_budget = 1;
@@ -114,15 +116,24 @@ std::string indexes(const std::vector<std::uint64_t>& witness) {
 // Keys, values and names come from the history, so they may hold control characters.
 void print_line(const std::string& text) { write_out("  {}\n", chaos::report::printable(text, line_bytes_max)); }
 
+std::string promise_of(const KeyspaceVerdict& one) {
+  if (one.isolation.transactions > 0)
+    return fmt::format("isolation: {}; for another level, use --isolation",
+                       one.isolation.is_demanded ? to_string(one.isolation.promised) : "none");
+  return one.mode == Mode::cp ? "must be linearizable; for an ap keyspace, use --mode ap"
+                              : "ap: need not be linearizable; to demand it, use --mode cp";
+}
+
 void print(const KeyspaceVerdict& one) {
   write_out("{} ({}): {}\n", one.keyspace.empty() ? "unnamed keyspace" : chaos::report::printable(one.keyspace),
-            one.mode == Mode::cp ? "must be linearizable; for an ap keyspace, use --mode ap"
-                                 : "ap: need not be linearizable; to demand it, use --mode cp",
-            check::to_string(one.verdict));
+            promise_of(one), check::to_string(one.verdict));
   for (const std::string& sentence : one.sufficiency.missing) print_line(sentence);
   for (const std::string& error : one.sufficiency.errors) print_line(error);
-  for (const auto& [model, count] : one.models)
-    write_out("  {:<10} {:>9} operations on {} keys\n", check::to_string(model), count.operations, count.keys);
+  for (const auto& [model, count] : one.models) {
+    if (model != check::Model::txn)
+      write_out("  {:<10} {:>9} operations on {} keys\n", check::to_string(model), count.operations, count.keys);
+  }
+  if (one.isolation.transactions > 0) put_out(chaos::report::isolation_text(one.isolation));
   if (one.staleness.stale > 0)
     write_out("  {} stale reads; the worst was {:.3f} s behind\n", one.staleness.stale,
               to_seconds(one.staleness.worst));
@@ -178,6 +189,7 @@ json json_of(const KeyspaceVerdict& one) {
                 {"missing", one.sufficiency.missing},
                 {"errors", one.sufficiency.errors}};
   if (one.visibility.judged > 0) value["visibility"] = json_of(one.visibility);
+  if (one.isolation.transactions > 0) value["isolation"] = json::parse(chaos::report::isolation_json(one.isolation));
   return value;
 }
 
@@ -185,7 +197,8 @@ Exit judge_all(const Context& context, const CheckOptions& options, const Histor
   const check::HistoryVerdict judged = [&] {
     const Progress progress(context.format, [] { return std::string("checking"); });
     return check::judge_history(history, {.mode = options.mode.empty() ? std::nullopt : parse_mode(options.mode),
-                                          .budget = check::SearchBudget(options.search_budget)});
+                                          .budget = check::SearchBudget(options.search_budget),
+                                          .isolation = check::parse_isolation(options.isolation)});
   }();
   if (context.format == Format::json) {
     json values = json::array();
@@ -224,12 +237,16 @@ Exit run_check(const Context& context, const CheckOptions& options) {
 
 void add_check(CLI::App& app, Context& context) {
   auto options = std::make_shared<CheckOptions>();
-  CLI::App* verb = app.add_subcommand("check", "Check a client history from any store for linearizability");
+  CLI::App* verb =
+      app.add_subcommand("check", "Check a client history from any store for linearizability and isolation");
   verb->add_option("history", options->paths, "JSON Lines files, one per client program; - reads standard input")
       ->required();
   verb->add_option("--mode", options->mode,
                    "cp: must be linearizable; ap: may be stale (default: inferred from the versions in the history)")
       ->check(CLI::IsMember({"cp", "ap"}));
+  verb->add_option("--isolation", options->isolation,
+                   "What the store promises for transactions (default: as the history notes, or strict-serializable)")
+      ->check(CLI::IsMember({"strict-serializable", "serializable", "snapshot-isolation", "read-committed"}));
   verb->add_option("--as", options->as, "Convert the history for another checker instead of checking it: porcupine")
       ->check(CLI::IsMember({"porcupine"}));
   verb->add_flag("--in-order", options->is_in_order, "The lines are in the order of their events; ignore their times");
