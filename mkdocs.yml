@@ -41,6 +41,7 @@ nav:
   - Application reference:
       - Consistency levels: reference/consistency.md
       - cp keyspaces: reference/cp.md
+      - Transactions: reference/transactions.md
       - ap keyspaces: reference/ap.md
       - Merge policies: reference/merge-policies.md
       - Errors: reference/errors.md
@@ -73,6 +74,7 @@ nav:
   - Design:
       - Architecture: architecture.md
       - cp: design/cp.md
+      - Transactions: design/transactions.md
       - ap: design/ap.md
       - ap repair: design/ap-repair.md
       - Storage: design/storage.md

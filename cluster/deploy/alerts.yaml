@@ -99,6 +99,13 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} lags behind the leader of partition {{ or $labels.partition_name $labels.partition }}."
           remedy: "Run `rift members caught-up {{ $labels.peer }}`, and check that node's disk and network."
+      - alert: RiftIntentsStuck
+        expr: rift_txn_intents_stuck > 0 and rift_raft_is_leader == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Transactions that cannot end keep keys of {{ $labels.partition_name }} locked."
+          remedy: "Run `rift doctor`, which names the partition that they wait for, and restore its quorum."
       - alert: RiftDataDamaged
         expr: rift_replica_damaged == 1
         for: 1m

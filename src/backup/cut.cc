@@ -39,12 +39,7 @@ Result<std::unique_ptr<Cut>> Cut::take(Nodes& nodes, const topology::Keyspace& k
 Result<void> Cut::pin_within(Duration limit) {
   const Time end = nodes_.now() + limit;
   for (Duration pause = cut_first_pause;; pause *= 2) {
-    barriers_.clear();
-    for (const topology::Partition& partition : keyspace_.partitions) {
-      auto read = nodes_.execute({barrier_read(keyspace_, partition)});
-      if (!read) return failure_in(keyspace_, partition, read.error());
-      barriers_.push_back(std::move(read->front()));
-    }
+    TRY(read_barriers_in_turn());
     members_.clear();
     const auto catalog = nodes_.catalog();
     for (const auto& [node, member] : catalog->members) members_.push_back(member);
@@ -57,6 +52,17 @@ Result<void> Cut::pin_within(Duration limit) {
     if (is_lasting(pinned.error()) || nodes_.now() + cut_rest + 2 * pause > end) return pinned;
     nodes_.wait(cut_rest);
   }
+}
+
+// Unlike reads at once, these fit a low rate limit, and name the partition that fails.
+Result<void> Cut::read_barriers_in_turn() {
+  barriers_.clear();
+  for (const topology::Partition& partition : keyspace_.partitions) {
+    auto read = nodes_.execute({barrier_read(keyspace_, partition)});
+    if (!read) return failure_in(keyspace_, partition, read.error());
+    barriers_.push_back(std::move(read->front()));
+  }
+  return {};
 }
 
 Result<void> Cut::pin_during_pause(Time end) {
@@ -73,7 +79,11 @@ Result<void> Cut::pin_once() {
   std::vector<caller::Operation> reads;
   reads.reserve(before.size());
   for (const topology::Partition& partition : keyspace_.partitions) reads.push_back(barrier_read(keyspace_, partition));
-  barriers_ = TRY(nodes_.execute(std::move(reads)));
+  if (auto read = nodes_.execute(std::move(reads))) {
+    barriers_ = std::move(*read);
+  } else {
+    TRY(read_barriers_in_turn());
+  }
   kept_at_ = nodes_.now();
   std::vector<Source> pins = TRY(ask_partitions(DumpAction::pin));
   for (std::size_t i = 0; i < pins.size(); ++i) {

@@ -33,6 +33,7 @@ class Cut {
   };
   bool is_needed() const { return keyspace_.mode == Mode::cp && keyspace_.partitions.size() > 1; }
   Result<void> pin_within(Duration limit);
+  Result<void> read_barriers_in_turn();
   Result<void> pin_during_pause(Time end);
   Result<void> pin_once();
   Result<std::vector<Source>> ask_partitions(DumpAction action);

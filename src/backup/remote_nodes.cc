@@ -56,6 +56,12 @@ std::vector<Result<DumpPage>> RemoteNodes::dump_all(const std::vector<DumpCall>&
   std::vector<Result<DumpPage>> pages;
   pages.reserve(calls.size());
   for (auto& one : running) pages.push_back(one.get());
+  // A rate limit may have been too low for all at once.
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    if (pages[i] || pages[i].error().code != Code::overloaded) continue;
+    pages[i] = brief_admins_.at(calls[i].member.client_address).dump(calls[i].request);
+    if (!pages[i]) break;
+  }
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const Code code = pages[i] ? Code::ok : pages[i].error().code;
     if (code == Code::unreachable) silent_.insert(calls[i].member.node);

@@ -42,17 +42,21 @@ class TornSearch {
     std::vector<PartitionId> applied{};
   };
 
+  Result<std::shared_ptr<NodeDump>> await_dump(const topology::Partition& partition, DumpAction action, Time end) {
+    for (;; nodes_.wait(torn_poll)) {
+      auto dump = begin_current_dump(nodes_, keyspace_, partition, action);
+      if (dump && !(*dump)->page().position) return fail(Code::unsupported, "its node runs an earlier release");
+      if (dump || dump.error().code == Code::denied || nodes_.now() >= end) return dump;
+    }
+  }
+
   // Returns the index up to which intents should have ended. Later ones are of running clients.
   Result<LogIndex> await_intents(const topology::Partition& partition, Time end) {
     std::optional<LogIndex> begun;
     for (;; nodes_.wait(torn_poll)) {
-      const auto probe = begin_current_dump(nodes_, keyspace_, partition, DumpAction::probe);
-      const bool is_late = nodes_.now() >= end;
-      if (!probe && (is_late || probe.error().code == Code::denied)) return tl::unexpected(probe.error());
-      if (!probe) continue;
-      if (!(*probe)->page().position) return fail(Code::unsupported, "its node runs an earlier release");
-      if (!begun) begun = (*probe)->position().index;
-      if (is_late || !has_intent_up_to(*begun, (*probe)->position())) return *begun;
+      const DumpPosition position = TRY(await_dump(partition, DumpAction::probe, end))->position();
+      if (!begun) begun = position.index;
+      if (nodes_.now() >= end || !has_intent_up_to(*begun, position)) return *begun;
     }
   }
 
@@ -62,7 +66,7 @@ class TornSearch {
 
   Result<void> examine(const topology::Partition& partition, Evidence& evidence, Time end) {
     const LogIndex begun = TRY(await_intents(partition, end));
-    const auto dump = TRY(begin_current_dump(nodes_, keyspace_, partition, DumpAction::read_transactions));
+    const auto dump = TRY(await_dump(partition, DumpAction::read_transactions, end));
     const DumpPosition position = dump->position();
     LogIndex oldest = position.index;
     while (const auto record = TRY(dump->next())) {

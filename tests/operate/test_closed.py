@@ -337,8 +337,8 @@ def test_an_exposed_node_must_be_called_insecure_unless_it_is_upgraded(tmp_path:
             node.start()
             assert rift.json(f"status --endpoints {node.address}")["nodes"][0]["insecure"]
             node.stop()
-        (node.data / "format").write_text("8\n")
-        assert "storage format 8 of a newer release" in rift.refused(serve + " --insecure", 1)
+        (node.data / "format").write_text("99\n")
+        assert "storage format 99 of a newer release" in rift.refused(serve + " --insecure", 1)
     finally:
         node.stop(kill=True)
 

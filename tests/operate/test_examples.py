@@ -20,7 +20,7 @@ $ echo true > nightly.sh && chmod +x nightly.sh; lock; $ rift lock --ks bank job
 $ seq 1000 | xargs printf 'k%s=1 ' | xargs rift mput --ks bank; compact
 shell; status; why-leader; doctor; hints; converge; tombstones; reclaim; advise; conflicts; inspect
 keyspace ls; keyspace rebalance; keyspace alter; $ rift keyspace rebalance bank; members list; members transfer
-members safe-to-stop; members caught-up; members label
+members safe-to-stop; members caught-up; members label; members torn
 keyspace drop; $ rift keyspace create carts --mode ap; mput
 net cut; net show; net heal; net delay; net loss; net reset; net limit; $ rift net heal
 cluster pause; cluster resume; cluster kill; cluster restart; cluster down

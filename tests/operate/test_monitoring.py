@@ -36,6 +36,9 @@ def test_promtool_finds_nothing(closed: Cluster) -> None:
 def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp_path: Path) -> None:
     with prometheus(tmp_path, [node.settings["http"] for node in closed.nodes]) as api, contextlib.ExitStack() as later:
         later.callback(closed.rift, "certs node n3")
+        closed.rift("keyspace create ledger --mode cp --partitions 2")
+        later.callback(closed.rift, "keyspace drop ledger")
+        closed.rift("txn --ks ledger", input="".join(f"then put k{number} v\n" for number in range(20)))
 
         def has_numbers(expression: str) -> bool:
             work(closed)  # a rate needs requests between two scrapes

@@ -34,6 +34,15 @@ TEST(Diagnosis, NamesOneCauseOnce) {
   EXPECT_EQ(problems_of(cluster), "the network is partitioned: n1 / n2 / n3 | the quorum is lost in bank");
 }
 
+TEST(Diagnosis, NamesTheStuckIntentsOfLeaders) {
+  Reported cluster(Mode::cp);
+  cluster.replica(n2).counters = {{"intents_stuck", 2}, {"intent_home", 2}, {"intent_age_ms", 4100}};
+  EXPECT_EQ(problems_of(cluster), "");
+  cluster.replica(n1).counters = cluster.replica(n2).counters;
+  EXPECT_EQ(problems_of(cluster),
+            "keys in bank/0 are locked by 2 stuck intents; the oldest has waited 4 s for the decision of bank/0");
+}
+
 TEST(Diagnosis, ALagBehindACutIsNoSecondProblemInAnotherPartition) {
   Reported cluster(Mode::cp);
   topology::Keyspace& carts = cluster.map.keyspaces["carts"] = Reported(Mode::ap).keyspace();

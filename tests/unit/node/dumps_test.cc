@@ -70,6 +70,27 @@ TEST(Dumps, AreFewAndEndWhenNobodyReads) {
   EXPECT_TRUE(world.dump(begin));
 }
 
+TEST(Dumps, OfOneHolderAreKeptAndReleasedTogether) {
+  DumpedNode world;
+  world.fill("bank");
+  const auto act = [&](DumpAction action, std::uint64_t holder, std::uint64_t dump = 0) {
+    return world.dump({.keyspace = "bank", .partition = world.bank, .dump = dump, .action = action, .holder = holder});
+  };
+  const DumpPage replaced = MUST(act(DumpAction::pin, 1));
+  for (std::uint64_t holder = 2; holder <= 8; ++holder) MUST(act(DumpAction::pin, holder));
+  const DumpPage pinned = MUST(act(DumpAction::pin, 1));
+  EXPECT_TRUE(pinned.records.empty());
+  EXPECT_FALSE(act(DumpAction::read, 0, replaced.dump));
+  EXPECT_FALSE(act(DumpAction::pin, 9));
+  MUST(act(DumpAction::release, 2));
+  const DumpPage idle = MUST(act(DumpAction::pin, 9));
+  world.pass(std::chrono::seconds(20));
+  MUST(act(DumpAction::keep, 1));
+  world.pass(std::chrono::seconds(20));
+  EXPECT_TRUE(act(DumpAction::read, 0, pinned.dump));
+  EXPECT_FALSE(act(DumpAction::read, 0, idle.dump));
+}
+
 TEST(Restoring, ClientsAndARestoreNeverWriteAtTheSameTime) {
   DumpedNode world;
   Request restored = in("copy", kit::put("key", "old"));
