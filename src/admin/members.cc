@@ -61,10 +61,20 @@ void await_contact(const topology::Catalog& map, NodeId newcomer) {
   }
 }
 
+// A newcomer that the members refuse would enter the map, and never connect.
 Result<void> check_can_read(const topology::Catalog& map, const std::string& newcomer) {
-  if (!topology::names_regions(map)) return {};
-  const StatusReply reply = TRY(AdminClient(newcomer, call_limit).status());
-  return check_knows_regions(reply.status);
+  constexpr std::uint64_t transactions_protocol = 9;  // wire::Feature::two_phase
+  StatusReply reply = TRY(AdminClient(newcomer, call_limit).status());
+  if (topology::names_regions(map)) TRY(check_knows_regions(reply.status));
+  if (reply.status.counters["protocol"] >= transactions_protocol) return {};
+  for (const auto& [node, member] : map.members) {
+    auto other = AdminClient(member.client_address, status_limit).status();
+    if (other && other->status.counters["protocol_demanded"] >= transactions_protocol)
+      return rift::fail(Code::invalid,
+                        to_string(reply.status.identity.node) +
+                            " runs an earlier release, which the members no longer accept; upgrade it first");
+  }
+  return {};
 }
 
 bool is_forgotten(const Result<topology::Catalog>& map, NodeId node) { return map && map->member(node) == nullptr; }

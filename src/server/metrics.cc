@@ -41,7 +41,7 @@ void add_total(prometheus::Registry& registry, const std::string& name, const st
 // present.
 bool is_level(std::string_view name) {
   return name == "open_requests" || name == "timers" || name == "shards" || name == "certificate_failures" ||
-         name == "recent_reconnects" || name == "protocol";
+         name == "recent_reconnects" || name == "protocol" || name == "protocol_demanded";
 }
 
 void add_node_counter(prometheus::Registry& registry, const std::string& name, std::uint64_t value) {

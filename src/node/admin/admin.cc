@@ -93,6 +93,7 @@ void Node::status(Done<NodeStatus> done) {
   if (const Duration age = map_.age(); age != map_age_unknown) status.map_age = age;
   status.reachable_age = liveness_.reachable_age(loop_.now().steady);
   status.counters.insert(router_.counters().begin(), router_.counters().end());
+  status.counters["protocol_demanded"] = peers_.demanded();
   status.counters.insert(transactions_.counters().begin(), transactions_.counters().end());
   const LoopCounters& loop = loop_.counters();
   status.counters["rounds"] = loop.rounds;
