@@ -33,11 +33,15 @@ std::map<NodeId, Copy> copies_of(sim::Cluster& cluster, const std::string& keysp
   return result;
 }
 
-// The copies of the nodes that own the keyspace's first partition in the newest cluster map.
+// The copies of each key on the nodes that own its partition in the newest cluster map.
 std::map<NodeId, Copy> copies_of_cp_owners(sim::Cluster& cluster, const std::string& keyspace) {
   auto copies = copies_of(cluster, keyspace);
-  const auto owners = cluster.owners(keyspace);
-  std::erase_if(copies, [&](const auto& entry) { return !holds(owners, entry.first); });
+  const auto map = cluster.keyspace(keyspace);
+  if (!map) return {};
+  for (auto& copy : copies) {
+    std::erase_if(copy.second,
+                  [&](const auto& key) { return !holds(topology::place(*map, key.first).owners, copy.first); });
+  }
   return copies;
 }
 

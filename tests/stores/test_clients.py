@@ -110,6 +110,16 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
         yield Cluster(request.param, cleanup)
 
 
+def test_the_levels_with_isolation_have_transactions(cluster: Cluster) -> None:
+    steps = [["r", "x", None], ["append", "x", "a"], ["append", "y", "b"], ["append", "x", "c"], ["r", "x", None]]
+    levels = [level["name"] for level in cluster.recipe["level"] if "isolation" in level]
+    for level in levels:
+        assert cluster.done("txn", level=level, steps=steps) == [["r", "x", []], *steps[1:4], ["r", "x", ["a", "c"]]]
+        eventually(lambda: cluster.final_value(1, level, "x") == "a c")
+    if not levels:
+        assert cluster.ask("txn", steps=steps) == {"type": "fail", "error": "unsupported"}
+
+
 def test_cas_distinguishes_absent_from_empty(cluster: Cluster) -> None:
     assert cluster.ask("cas", key="c", expected="", value="1") == cluster.mismatch(None)
     cluster.done("cas", key="c", expected=None, value="")

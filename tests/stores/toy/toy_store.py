@@ -82,5 +82,10 @@ class Client:
         if FLAW != "liar" and (FLAW != "late liar" or request.key.startswith("probe:")):
             call("ALL_toy", {request.key: request.value})
 
+    def txn(self, request: Request) -> list[list[Any]]:
+        """Acknowledges appends, and stores none."""
+        return [[f, key, [one[2] for one in request.steps[:i] if one[:2] == ["append", key]] if f == "r" else element]
+                for i, (f, key, element) in enumerate(request.steps)]
+
 
 node() if sys.argv[1] == "node" else serve(Client())

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "chaos/load/load.h"
+#include "history/txn.h"
 #include "map_store.h"
 
 namespace rift::chaos::load {
@@ -238,6 +239,25 @@ TEST(Actions, OfSeveralRequestsKnowWhetherTheyWroteAnything) {
     EXPECT_FALSE(second.next(lost, second.record).has_value());
     EXPECT_EQ(second.record.outcome, Outcome::unknown) << to_string(workload);
   }
+}
+
+TEST(Transactions, ReadWhatWasAppendedAndRetireTheirLists) {
+  const Played played = play(Workload::txn, Mode::cp);
+  std::map<std::string, std::vector<std::string>> lists;
+  std::set<std::string> elements;
+  ASSERT_EQ(of_kind(played, Kind::txn).size(), 2000U);
+  for (const Operation& op : played.operations) {
+    for (const history::MicroOp& step : MUST(history::parse_txn(*op.value))) {
+      if (step.kind == Kind::read) {
+        EXPECT_EQ(step.list, lists[step.key]);
+      } else {
+        EXPECT_TRUE(elements.insert(step.element).second);
+        lists[step.key].push_back(step.element);
+      }
+    }
+  }
+  EXPECT_GT(elements.size(), 2000U);
+  for (const auto& [key, list] : lists) EXPECT_LT(list.size(), 64U) << key;
 }
 
 TEST(Carts, HoldNoNameTwice) {

@@ -1,0 +1,117 @@
+"""List-append transactions and the bank: simulated, on real nodes, and on installed stores."""
+
+from __future__ import annotations
+
+import collections
+import json
+import shutil
+import sys
+from pathlib import Path
+from typing import Any
+
+import pytest
+from runs import RECIPES, Run, running
+
+SHARDED = 'nodes = 3\nlength = "8s"\n[[keyspace]]\nname = "bank"\npartitions = 4\n'
+KILL = '[[step]]\nat = "1s"\nfor = "3s"\nkill = "leader"\n'
+TXN, WALLET = '[[load]]\nworkload = "txn"\n', '[[load]]\nworkload = "wallet"\n'
+
+
+def written(directory: Path, text: str) -> str:
+    (directory / "e.toml").write_text(text)
+    return "e.toml"
+
+
+def anomalies(row: dict[str, Any]) -> set[str]:
+    return {anomaly["name"] for anomaly in row["isolation"]["anomalies"]}
+
+
+def assert_isolated(row: dict[str, Any]) -> None:
+    assert (row["verdict"], anomalies(row)) == ("PASS", set()), row["reasons"]
+    assert int(row["isolation"]["committed"]) >= 300
+    assert int(row["isolation"]["overlapping"]) >= 30
+
+
+def done_during_faults(directory: Path, accounts: int) -> dict[str, int]:
+    """Counts the operations that began and ended in a fault, and adds up every audit once more."""
+    events = [json.loads(line) for line in (directory / "out/history.jsonl").read_text().splitlines()]
+    ends = {event["f"] for event in events if event["f"].startswith("end_of_")}
+    done: dict[str, int] = collections.Counter()
+    faults, began_in_fault = 0, {}
+    for event in events:
+        faults += (f"end_of_{event['f']}" in ends) - (event["f"] in ends)
+        if event["type"] == "invoke":
+            began_in_fault[event["process"]] = faults > 0
+        elif event["type"] == "ok":
+            done[event["f"]] += faults > 0 and began_in_fault[event["process"]]
+            if event["f"] == "read":
+                balances = [int(balance) for balance in event["value"].split()]
+                assert (len(balances), sum(balances)) == (accounts, 100 * accounts)
+    assert len(set(balances)) > 10
+    print(done)
+    return done
+
+
+def test_simulated_lists_and_accounts_survive_a_kill(tmp_path: Path) -> None:
+    run = Run(tmp_path, written(tmp_path, f"{SHARDED}{TXN}{WALLET}accounts = 50\n{KILL}"), "rift", 1, "--on", "sim")
+    assert_isolated(run.rows["bank"])
+    done = done_during_faults(tmp_path, 50)
+    assert done["read"] >= 3 and done["transfer"] >= 50
+
+
+@pytest.mark.parametrize("text, message", [
+    (f'{TXN}keyspace = "carts"', "needs transactions, which ap keyspaces do not support"),
+    (f'[[keyspace]]\nname = "a"\nmode = "ap"\n{TXN}', "'txn' needs a cp keyspace"),
+    (f'store = "mongodb"\n{TXN}', "mongodb cannot run the workload 'txn'"),
+    (f"{TXN}script = true", "'script' needs"),
+    (f'{TXN}max_staleness = "1s"', "'txn' needs current reads"),
+    (f"{TXN}accounts = 9", "'accounts' needs"),
+    (f"{WALLET}accounts = 1025", "1024"),
+    (f"{WALLET}accounts = 8\n{WALLET}accounts = 9", "the same 'accounts'"),
+    ('[[step]]\nmembers = "shrink n2"', "the cluster chooses the replicas"),
+])
+def test_what_cannot_run_is_refused(tmp_path: Path, text: str, message: str) -> None:
+    with running(tmp_path, written(tmp_path, text)) as (rift, _):
+        assert message in " ".join(rift.communicate()[0].split())
+    assert rift.returncode != 0
+
+
+def test_a_toy_that_drops_appends_fails_at_the_weakest_isolation(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PYTHON", sys.executable)
+    monkeypatch.setenv("FLAW", "")
+    recipe = shutil.copytree(Path(__file__).parent / "toy", tmp_path / "toy") / "recipe.toml"
+    recipe.write_text(recipe.read_text().replace("promises = []", 'promises = ["durable"], isolation = "read-committed"'))
+    row = Run(tmp_path, written(tmp_path, f'nodes = 3\nlength = "2s"\n{TXN}writes = 1'), str(recipe)).rows["plain"]
+    assert (row["verdict"], anomalies(row)) == ("FAIL", {"lost-append"})
+
+
+@pytest.mark.parametrize("experiment", ["transactions", "transactions-redis"])
+def test_real_nodes_show_no_anomaly(tmp_path: Path, experiment: str) -> None:
+    assert_isolated(Run(tmp_path, experiment, "rift").rows["bank"])
+
+
+def test_real_nodes_keep_the_total_of_the_bank(tmp_path: Path) -> None:
+    assert_isolated(Run(tmp_path, "bank", "rift").rows["bank"])
+    done = done_during_faults(tmp_path, 1000)
+    assert done["read"] >= 50 and done["transfer"] >= 1000
+
+
+def test_installed_postgres_has_write_skew_only_below_serializable(tmp_path: Path) -> None:
+    run = Run(tmp_path, "isolation", str(RECIPES / "postgres"))
+    assert run.status == 0
+    assert_isolated(run.rows["serializable"])
+    assert "G2" in anomalies(run.rows["repeatable-read"])
+    assert "G-single" in anomalies(run.rows["read-committed"])
+
+
+def test_installed_etcd_is_strict_only_with_linearizable_reads(tmp_path: Path) -> None:
+    run = Run(tmp_path, "transactions", str(RECIPES / "etcd"))
+    assert run.status == 0
+    assert_isolated(run.rows["linearizable"])
+    assert "G-single-realtime" in anomalies(run.rows["serializable"])
+
+
+def test_installed_redis_loses_appends_in_a_failover(tmp_path: Path) -> None:
+    row = Run(tmp_path, "transactions", str(RECIPES / "redis")).rows["redis"]
+    assert row["verdict"] == "EXPECTED"
+    assert anomalies(row) & {"lost-append", "incompatible-order"}
