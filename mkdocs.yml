@@ -64,6 +64,7 @@ nav:
       - Packets and proxies: reference/networks.md
       - Verdicts: reference/verdicts.md
       - Histories: reference/history.md
+      - Isolation: reference/isolation.md
       - Recipes: reference/recipes.md
       - Local clusters: reference/control.md
   - Results:

@@ -10,7 +10,7 @@ namespace {
 // Experiments and the SDKs also use the nemesis for what is no fault.
 bool is_note(const FaultRecord& record) {
   return !record.keyspace.empty() || record.name.starts_with("boot ") || record.name.starts_with("cluster ") ||
-         record.name.starts_with(region_note);
+         record.name.starts_with(region_note) || record.name.starts_with("promises_");
 }
 
 // A nemesis that kills nodes starts them again. Otherwise "start" begins a fault.

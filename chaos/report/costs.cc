@@ -136,6 +136,15 @@ class Finder {
     for (const std::uint64_t index : indexes) {
       const check::Operation* op = find(index);
       if (op == nullptr || !named_.insert(index).second) continue;
+      if (op->kind == check::Kind::txn) {
+        const std::string what = "an append";
+        costs_.writes.push_back({.key = fmt::format("transaction {}", index),
+                                 .value = what,
+                                 .value_bytes = what.size(),
+                                 .version = "",
+                                 .by = deed(index)});
+        continue;
+      }
       costs_.writes.push_back({.key = op->key.str(),
                                .value = op->value ? kept(*op->value) : std::string(),
                                .value_bytes = op->value ? op->value->size() : 0,

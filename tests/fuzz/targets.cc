@@ -243,6 +243,7 @@ Seeds history_seeds() {
   seeds.emplace_back(R"({"type":"ok","f":"add","value":[0,2],"start":1,"time":2})"
                      "\n"
                      R"({"type":"ok","f":"read","value":[0,2],"start":3,"time":4})");
+  seeds.emplace_back(R"({"type":"ok","f":"txn","value":[["append",0,"a"],["r","y",[1,2]]],"start":1,"time":2})");
   return seeds;
 }
 

@@ -59,7 +59,7 @@ CASES = [
     ('add ["k",1]; add ["k",2]; read ["k","3"]; add ["k",3]', REFUSED, "a set or a counter"),
     ("add 1; read 1; read [1]", REFUSED, "a set or a counter"),
     ('append ["k","a"]; append ["k","b"]; read ["k","ab"]', INCONCLUSIVE, "record a list"),
-    ('txn [["r",1,null]]', REFUSED, "Elle"),
+    ('txn [["w",1,2]]', REFUSED, "list-append"),
     ('write ["k",{"a":1}]', REFUSED, "a value must be"),
     ("fail write 1; fail read null", INCONCLUSIVE, '1 write failed: ["unavailable", null]'),
     ("info write 1; info read null", INCONCLUSIVE, "nothing was checked"),

@@ -71,6 +71,22 @@ TEST_F(JudgedRun, GivesRoamingClientsALaneAndShowsTheirWaiting) {
     EXPECT_THAT(text, Not(HasSubstr("n0")));
 }
 
+TEST_F(JudgedRun, DrawsTheCycleOfAWriteSkew) {
+  record(NodeId(1), Kind::txn, R"([["r","<y>",null],["append","k",1]])", 9000);
+  record(NodeId(2), Kind::txn, R"([["r","k",null],["append","<y>",2]])", 9000);
+  record(NodeId(2), Kind::txn, R"([["r","k",[1]]])", 9100);
+  const Story story = judged("1");
+  EXPECT_EQ(story.results.rows[0].verdict, check::Verdict::fail);
+  EXPECT_THAT(full_summary(story), HasSubstr("G2 (write skew), which strict-serializable forbids"));
+  EXPECT_THAT(table(story), HasSubstr("rw: T1 read <y> without 2, which T2 appended"));
+  EXPECT_THAT(html(story), AllOf(HasSubstr(">rw on &lt;y&gt;</text>"), Not(HasSubstr("<y>"))));
+  EXPECT_THAT(results_json(story), HasSubstr("\"G2\""));
+  demands_.anomalies = check::Violation::must_show;
+  EXPECT_EQ(judged("1").results.rows[0].verdict, check::Verdict::expected);
+  record(NodeId(2), Kind::txn, R"([["append","k",3]])", 9200);
+  EXPECT_THAT(full_summary(judged("1")), HasSubstr("an append from transaction 4"));
+}
+
 TEST_F(JudgedRun, ExplainsWhyADoneRequestWasNotServedDuringTheFault) {
   record(NodeId(1), Kind::write, "a", 9000).complete = at_ms(26000);
   EXPECT_THAT(table(judged("a")), ContainsRegex(" 0 %\n.* 1/0/0\n  served only after the fault +1\n"));

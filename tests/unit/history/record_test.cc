@@ -84,6 +84,10 @@ TEST(Record, TellsADeleteThatFoundNothing) {
   Operation something = asked(Verb::del);
   note_answer(something, done(9));
   EXPECT_FALSE(something.has_seen);
+  Response before_its_revision = done(0);
+  before_its_revision.found = true;
+  note_answer(something, before_its_revision);
+  EXPECT_FALSE(something.has_seen);
 }
 
 // The SDK calls a read without an answer not done, for it changed nothing. A checker needs to know
