@@ -93,10 +93,10 @@ const topology::Partition* partition_of(const Request& request, const topology::
 }
 
 // Finds the partition whose dedup window this client id opened. An operation id belongs to it,
-// whatever the key.
+// whatever the key. A retired session has the same upper half as its successor.
 PartitionId partition_of(const ClientId& client, const std::map<PartitionId, Session>& sessions) {
   for (const auto& [partition, session] : sessions) {
-    if (session.client() == client) return partition;
+    if (session.client().high == client.high) return partition;
   }
   return {};
 }
@@ -447,7 +447,8 @@ bool Caller::holds_up_session(const Open& open, Time now) {
 
 // Later writes get a new client id. Those under way keep theirs, so they are still safe to repeat.
 void Caller::retire_session(PartitionId partition, Time now) {
-  const auto retired = std::make_shared<Session>(std::exchange(session(partition), Session(rng_.uuid())));
+  const ClientId successor{.high = session(partition).client().high, .low = rng_.next()};
+  const auto retired = std::make_shared<Session>(std::exchange(session(partition), Session(successor)));
   for (auto& [arrival, open] : operations_) {
     if (open.op && open.op->client == retired->client()) open.retired = retired;
   }

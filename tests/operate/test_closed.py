@@ -131,6 +131,7 @@ def test_roles_hold_for_each_keyspace(closed: Cluster) -> None:
         "keyspace create more --mode cp",
         "members remove n3",
         "auth add friend --admin '*'",
+        "txn --ks bank 'then get a' 'else put e 1'",
         "get --ks _system catalog",
     ):
         assert "shop lacks the role" in shop.refused(words), words

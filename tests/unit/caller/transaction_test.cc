@@ -48,6 +48,7 @@ TEST(CallerTxn, ALockedKeyHoldsUpNoOtherAndKeepsItsOperationId) {
     EXPECT_EQ(again.request.op->client, locked.request.op->client);
     w.answer(again, Code::ok);
     EXPECT_EQ(w.ended().response.outcome, Outcome::done);
+    EXPECT_EQ(sends[0].request.op->client.high, locked.request.op->client.high) << "a resolve is routed by it";
   }
 }
 
