@@ -38,7 +38,11 @@ Result<bool> has_overdue_key(const Access& access, const State& state, Turn& tur
   const Duration overdue = state.applied().log_time - std::chrono::seconds(1);
   for (const Access::Key& used : access.keys) {
     const auto value = TRY(state.read(used.key, turn));
-    if (is_live(value) && value->expiry != Duration::zero() && value->expiry < overdue) return true;
+    if (!is_live(value) || value->expiry == Duration::zero() || value->expiry >= overdue) continue;
+    // A key that still has its own index row has not been postponed: it waits behind other keys.
+    const Space space = state.space();
+    const std::string row = wire::cp_expiry_key(space.partition, space.generation, value->expiry, used.key);
+    if (!TRY(turn.get(env::Table::state_cp, row))) return true;
   }
   return false;
 }

@@ -66,8 +66,9 @@ TEST_F(TwoPhase, AnInquiryBeforeThePrepareVoidsVotesUpToItsIndex) {
 
 TEST_F(TwoPhase, ALockedKeyExpiresLaterAndHoldsUpNoOther) {
   apply({put_of("k", "1", 1s), put_of("m", "1", 1s), put_of("z", "1", 1s)});
+  log_time = 3s;
   const LogIndex vote = send(prepare(1, {read_k, step_of(Verb::put, "m", "2")})).index;
-  for (log_time = 1s; log_time < 3s; log_time += 300ms) apply_one(expire_of());
+  for (; log_time < 5s; log_time += 300ms) apply_one(expire_of());
   EXPECT_TRUE(is_live(value("k")));
   EXPECT_FALSE(is_live(value("z")));
   EXPECT_EQ(apply_one(command_of(prepare(2, {read_k}))).code, Code::overloaded) << "readers would keep it for ever";
