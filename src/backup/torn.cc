@@ -10,6 +10,8 @@ namespace rift::backup {
 namespace {
 
 constexpr Duration torn_poll = std::chrono::milliseconds(200);
+// Also after the limit, so that the intents of running clients can end.
+constexpr Duration torn_wait_min = std::chrono::seconds(2);
 
 class TornSearch {
  public:
@@ -20,7 +22,7 @@ class TornSearch {
     for (const topology::Partition& partition : keyspace_.partitions) {
       Evidence& evidence = evidence_[partition.id];
       evidence.name = topology::partition_name(keyspace_, partition);
-      if (const auto read = examine(partition, evidence, end); !read)
+      if (const auto read = examine(partition, evidence, std::max(end, nodes_.now() + torn_wait_min)); !read)
         report_.unchecked.push_back({.partition = evidence.name, .why = read.error().detail});
     }
     for (const auto& [id, txn] : partial_) judge(id, txn);
@@ -69,13 +71,17 @@ class TornSearch {
     const auto dump = TRY(await_dump(partition, DumpAction::read_transactions, end));
     const DumpPosition position = dump->position();
     LogIndex oldest = position.index;
+    std::uint64_t commits = 0;
     while (const auto record = TRY(dump->next())) {
       wire::TxnRecord txn = TRY(wire::decode_txn_record(record->state));
       if (txn.kind == wire::TxnRecord::Kind::intent) evidence.intents.insert(txn.id);
       if (txn.kind != wire::TxnRecord::Kind::commit) continue;
+      ++commits;
       oldest = std::min(oldest, txn.index);
       note_commit(partition.id, std::move(txn));
     }
+    if (commits < std::min<std::uint64_t>(position.txn_commits, wire::txn_commits_kept))
+      return fail(Code::corruption, "it has lost commit records to corruption, so a missing one proves nothing");
     evidence.last = position.index;
     if (position.txn_commits > wire::txn_commits_kept) {
       evidence.first = oldest;

@@ -88,7 +88,10 @@ std::string torn_text(const std::vector<backup::TornReport>& reports, const Targ
   if (std::ranges::any_of(reports, has_torn))
     text += "RiftKV does not repair a torn transaction: write its missing part, or undo the rest.\n";
   if (std::ranges::any_of(reports, has_unchecked))
-    text += fmt::format("More may be torn. To check again: rift members torn{}\n", target.flag());
+    text += fmt::format(
+        "Any transaction that wrote to a partition that was not checked may be torn too.\nUnless that partition is "
+        "lost for good, check again: rift members torn{}\n",
+        target.flag());
   return text;
 }
 

@@ -150,8 +150,11 @@ TEST(FindTorn, TellsALostRecordFromOneThatIsDroppedOrUnread) {
   nodes.run(16);
   Transacting::State& state = nodes.logs[1].back();
   state.records = {state.records[1], state.records[2]};
+  EXPECT_TRUE(find_torn(nodes, nodes.bank, {}).torn.empty());  // it has counted more: corruption
+  state.position.txn_commits = 2;
   EXPECT_EQ(find_torn(nodes, nodes.bank, {}).torn.size(), 2U);
   state.position.txn_commits = wire::txn_commits_kept + 1;
+  state.records.resize(wire::txn_commits_kept, {.kind = wire::TxnRecord::Kind::commit, .index = state.position.index});
   TornReport report = find_torn(nodes, nodes.bank, {});
   ASSERT_EQ(report.torn.size(), 1U);
   EXPECT_EQ(report.torn[0].id.low, 3U);
