@@ -32,7 +32,8 @@ KeyFinding check_wallet(const ObjectKey& object) {
     if (!read->value) continue;
     const auto sum = sum_of(*read->value);
     if (!sum) return violated(object.key, describe(*read) + " returned no balances", {read});
-    if (!total) total = sum, first = read;
+    // An audit of a workload may know the total, so that even the first one can be wrong.
+    if (!total) total = read->amount != 0 ? read->amount : *sum, first = read;
     if (sum != total)
       return violated(object.key,
                       fmt::format("{} returned a total balance of {} instead of {}: money was {}", describe(*read),

@@ -295,7 +295,10 @@ class Driver {
     if (!is_used && trouble_.empty()) return unjudged(spec, check::Verdict::skipped, "no client used this keyspace");
     // Without all writes, a right answer looks like one from nowhere.
     if (lacks_writes_) return unjudged(spec, check::Verdict::error, trouble_);
-    const check::Demands& demands = experiment_.demands.at(spec.name);
+    check::Demands demands = experiment_.demands.at(spec.name);
+    // Only a fault or a failover excuses a store that is not durable.
+    if (demands.anomalies == check::Violation::promised && healthy_until() == Time::max())
+      demands.anomalies = check::Violation::forbidden;
     check::Evidence evidence;
     check::RowFacts facts;
     const Duration limit = trouble_.empty() ? settled_by - now() : Duration();

@@ -169,6 +169,7 @@ Action draw_wallet(const Clients& clients, Client& client) {
   const Verb verb = reads_all && clients.mode == Mode::cp ? Verb::txn : Verb::multi_get;
   Action action = single(clients, client, read_accounts(clients, verb, transfer->numbers));
   action.record.key = wallet_of(clients);
+  if (is_read) action.record.amount = opening_balance * clients.accounts;  // the total to expect
   action.record.kind = is_read ? history::Kind::read : history::Kind::transfer;
   action.record.value = is_read ? history::Value() : history::Value(fmt::format("{}-to-{}:{}", from, to, amount));
   action.next = [transfer](const Response& response, history::Operation& record) -> std::optional<caller::Operation> {

@@ -85,6 +85,15 @@ TEST(Sabotage, NoSabotagedRunPasses) {
   }
 }
 
+TEST(Sabotage, ABankFailsIfMoneyIsMissingBeforeItsFirstAudit) {
+  const std::string text = "length = '2s'\n[[keyspace]]\nname = 'bank'\n[[load]]\nworkload = 'wallet'\naccounts = 9";
+  MemorySystem system;
+  system.memory.maps["bank"]["account:3"].value = "99";
+  const check::Row row = MUST(run_experiment(MUST(parse_experiment(text, "bank")), system, {})).results.rows.front();
+  EXPECT_EQ(to_string(row.verdict), "FAIL");
+  EXPECT_THAT(row.reasons, ::testing::Contains(::testing::HasSubstr("899 instead of 900")));
+}
+
 TEST(Sabotage, HonestWorkloadsPass) {
   std::vector<std::string> loads{"writes = 1"};
   for (const load::Workload workload : load::all_workloads()) {
