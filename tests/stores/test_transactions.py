@@ -68,7 +68,7 @@ def test_simulated_lists_and_accounts_survive_a_kill(tmp_path: Path) -> None:
     (f"{TXN}accounts = 9", "'accounts' needs"),
     (f"{WALLET}accounts = 1025", "1024"),
     (f"{WALLET}accounts = 8\n{WALLET}accounts = 9", "the same 'accounts'"),
-    ('[[step]]\nmembers = "shrink n2"', "the cluster chooses the replicas"),
+    ('[[step]]\nat = "1s"\nmembers = "shrink n2"', "the cluster chooses the replicas"),
 ])
 def test_what_cannot_run_is_refused(tmp_path: Path, text: str, message: str) -> None:
     with running(tmp_path, written(tmp_path, text)) as (rift, _):
