@@ -28,19 +28,21 @@ void AppendedList::read(std::uint32_t txn, std::vector<std::string> list) {
   if (list.size() >= own_.size() && std::equal(own_.rbegin(), own_.rend(), list.rbegin(), is_same)) {
     reads_.push_back({txn, list.size() - own_.size()});
   } else {
-    note(AnomalyKind::internal, {txn},
-         fmt::format("{} read {}, but the list did not end with its own appends", findings_.name(txn), key_));
+    note(AnomalyKind::internal, {txn}, "{} read {}, but the list did not end with its own appends", findings_.name(txn),
+         key_);
   }
   merge(txn, list);
   if (!last_ || findings_.op(txn).invoke >= findings_.op(last_->reader).invoke) last_ = {txn, std::move(list)};
 }
 
-bool AppendedList::end_with(std::vector<std::string> list) {
-  if (!list.empty() && !appends_.contains(list.front())) return false;
+void AppendedList::read_unordered(std::uint32_t txn, const std::vector<std::string>& list) {
+  for (const std::string& element : list) strays_.try_emplace(element, txn);
+}
+
+void AppendedList::end_with(std::vector<std::string> list) {
   merge(TxnFindings::final_state, list);
   last_ = {TxnFindings::final_state, std::move(list)};
   is_last_final_ = true;
-  return true;
 }
 
 void AppendedList::end_with_last_read(Time quiet) {
@@ -53,9 +55,8 @@ void AppendedList::merge(std::uint32_t reader, const std::vector<std::string>& l
     for (; mine != list.end(); ++mine) order_.push_back({*mine, reader});
     return;
   }
-  note(AnomalyKind::incompatible_order, {known->reader, reader},
-       fmt::format("{} saw {} at position {} of {}, but {} saw {} there", findings_.name(known->reader), known->element,
-                   mine - list.begin() + 1, key_, findings_.name(reader), *mine));
+  note(AnomalyKind::incompatible_order, {known->reader, reader}, "{} saw {} at position {} of {}, but {} saw {} there",
+       findings_.name(known->reader), known->element, mine - list.begin() + 1, key_, findings_.name(reader), *mine);
   for (; mine != list.end(); ++mine) strays_.try_emplace(*mine, reader);
 }
 
@@ -65,20 +66,22 @@ void AppendedList::judge_elements() {
 }
 
 void AppendedList::judge_element(const Shown& shown, bool is_ordered) {
-  const auto saw = [&](std::string_view rest) {
-    return fmt::format("{} saw {} in {}{}", findings_.name(shown.reader), shown.element, key_, rest);
-  };
+  const std::string reader = findings_.name(shown.reader);
   const auto found = appends_.find(shown.element);
-  if (found == appends_.end()) return note(AnomalyKind::garbage_read, {shown.reader}, saw(", which nobody appended"));
+  if (found == appends_.end())
+    return note(AnomalyKind::garbage_read, {shown.reader}, "{} saw {} in {}, which nobody appended", reader,
+                shown.element, key_);
   Append& added = found->second;
   if (findings_.op(added.txn).outcome == Outcome::not_done)
-    return note(AnomalyKind::g1a, {added.txn, shown.reader},
-                saw(fmt::format(", but {}, which appended it, was not done", findings_.name(added.txn))));
-  if (is_ordered && added.is_read) note(AnomalyKind::duplicate_element, {added.txn, shown.reader}, saw(" twice"));
+    return note(AnomalyKind::g1a, {added.txn, shown.reader}, "{} saw {} in {}, but {}, which appended it, was not done",
+                reader, shown.element, key_, findings_.name(added.txn));
+  if (is_ordered && added.is_read)
+    note(AnomalyKind::duplicate_element, {added.txn, shown.reader}, "{} saw {} in {} twice", reader, shown.element,
+         key_);
   if (is_ordered && added.previous != nullptr && !added.previous->is_read)
-    note(AnomalyKind::internal, {added.txn, shown.reader},
-         saw(fmt::format(", but not after the earlier append of {}", findings_.name(added.txn))));
-  added.is_read = true;
+    note(AnomalyKind::internal, {added.txn, shown.reader}, "{} saw {} in {}, but not after the earlier append of {}",
+         reader, shown.element, key_, findings_.name(added.txn));
+  added.is_read |= is_ordered;
   findings_.is_committed[added.txn] = true;
 }
 
@@ -90,8 +93,8 @@ void AppendedList::find_lost() {
     const bool is_due = last_->reader == TxnFindings::final_state ? findings_.is_committed[added.txn] : is_done;
     if (!is_due || std::ranges::binary_search(last_->list, element)) continue;
     if (is_done) findings_.lost.push_back(findings_.op(added.txn).index);
-    note(AnomalyKind::lost_append, {added.txn},
-         fmt::format("{} committed, but {} lacks its element {} at the end", findings_.name(added.txn), key_, element));
+    note(AnomalyKind::lost_append, {added.txn}, "{} committed, but {} lacks its element {} at the end",
+         findings_.name(added.txn), key_, element);
   }
 }
 
@@ -122,12 +125,11 @@ bool AppendedList::add_source(std::uint32_t reader, const Append& source, const 
   ++findings_.informed_reads;
   add_arc(source.txn, reader, Dependency::wr, &element);
   if (source.txn == reader) {
-    note(AnomalyKind::internal, {reader},
-         fmt::format("{} saw {} in {} before it appended it", findings_.name(reader), element, key_));
+    note(AnomalyKind::internal, {reader}, "{} saw {} in {} before it appended it", findings_.name(reader), element,
+         key_);
   } else if (!source.is_last) {
-    note(AnomalyKind::g1b, {source.txn, reader},
-         fmt::format("{} saw {} in {}, but not the next append of {}", findings_.name(reader), element, key_,
-                     findings_.name(source.txn)));
+    note(AnomalyKind::g1b, {source.txn, reader}, "{} saw {} in {}, but not the next append of {}",
+         findings_.name(reader), element, key_, findings_.name(source.txn));
   }
   return source.txn != reader && source.is_last;
 }
@@ -148,8 +150,8 @@ void AppendedList::add_unread(const std::vector<std::uint32_t>& last_readers) {
       updater = reader;
     } else {
       note(AnomalyKind::lost_update, {*updater, reader},
-           fmt::format("{} and {} read the same list in {}, and then both appended to it", findings_.name(*updater),
-                       findings_.name(reader), key_));
+           "{} and {} read the same list in {}, and then both appended to it", findings_.name(*updater),
+           findings_.name(reader), key_);
     }
   }
   for (const auto& [txn, element] : unread) {
@@ -161,12 +163,6 @@ void AppendedList::add_unread(const std::vector<std::uint32_t>& last_readers) {
 
 void AppendedList::add_arc(std::uint32_t from, std::uint32_t to, Dependency dependency, const std::string* element) {
   if (from != to) findings_.graph.arcs.push_back({from, to, dependency, &key_, element});
-}
-
-void AppendedList::note(AnomalyKind kind, std::vector<std::uint32_t> transactions, std::string sentence) {
-  std::erase(transactions, TxnFindings::final_state);
-  transactions.erase(std::ranges::unique(transactions).begin(), transactions.end());
-  examples_.try_emplace(kind, TxnFindings::Example{std::move(transactions), std::move(sentence)});
 }
 
 }  // namespace rift::chaos::check

@@ -3,10 +3,13 @@
 // TxnGraph, and report their steps one transaction after the other. Internal to chaos/check.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
+
+#include <fmt/core.h>
 
 #include "chaos/check/cycles.h"
 
@@ -34,9 +37,9 @@ class AppendedList {
   AppendedList(std::string key, TxnFindings& findings) : key_(std::move(key)), findings_(findings) {}
 
   void append(std::uint32_t txn, const std::string& element);
-  void read(std::uint32_t txn, std::vector<std::string> list);  // the transaction is done
-  // Returns false, and ignores the value, if it begins with none of the list's elements.
-  bool end_with(std::vector<std::string> list);
+  void read(std::uint32_t txn, std::vector<std::string> list);                   // the transaction is done
+  void read_unordered(std::uint32_t txn, const std::vector<std::string>& list);  // it may be stale
+  void end_with(std::vector<std::string> list);
   // The last read stands for the final state, if it began after `quiet`.
   void end_with_last_read(Time quiet);
   void exclude(std::string why) { why_excluded_ = std::move(why); }
@@ -75,7 +78,15 @@ class AppendedList {
   bool add_source(std::uint32_t reader, const Append& source, const std::string& element);
   void add_unread(const std::vector<std::uint32_t>& last_readers);
   void add_arc(std::uint32_t from, std::uint32_t to, Dependency dependency, const std::string* element);
-  void note(AnomalyKind kind, std::vector<std::uint32_t> transactions, std::string sentence);
+  // Keeps the first example of each kind.
+  template <class... Args>
+  void note(AnomalyKind kind, std::vector<std::uint32_t> transactions, fmt::format_string<Args...> sentence,
+            Args&&... args) {
+    if (examples_.contains(kind)) return;
+    std::erase(transactions, TxnFindings::final_state);
+    transactions.erase(std::ranges::unique(transactions).begin(), transactions.end());
+    examples_[kind] = {std::move(transactions), fmt::format(sentence, std::forward<Args>(args)...)};
+  }
 
   const std::string key_;
   TxnFindings& findings_;
@@ -83,7 +94,7 @@ class AppendedList {
   std::vector<Appends::iterator> own_;  // those of the transaction that appended last
   std::vector<Read> reads_;
   std::vector<Shown> order_;                     // the longest list that was read
-  std::map<std::string, std::uint32_t> strays_;  // elements of reads that contradict it
+  std::map<std::string, std::uint32_t> strays_;  // elements of reads outside that order
   std::optional<Whole> last_;                    // the read that began last, or the final state
   bool is_last_final_ = false;
   std::map<AnomalyKind, TxnFindings::Example> examples_;

@@ -106,6 +106,21 @@ VisibilityReport visibility_in(const History& history, const KeyspaceVerdict& ju
   return rules ? check_overlaps(history.operations, judged.keyspace, *rules) : VisibilityReport();
 }
 
+// check_isolation() knows the reads that may be stale by their level.
+IsolationReport judge_transactions(const History& history, const Evidence& evidence, Ordered ordered,
+                                   std::optional<Isolation> level) {
+  if (!has_transactions(history.operations, evidence.keyspace)) return {};
+  std::vector<Operation> marked;
+  if (std::ranges::any_of(history.operations, [&](const Operation& op) { return may_be_stale(op, evidence); }))
+    marked = history.operations;
+  for (Operation& op : marked)
+    op.level = ordered != Ordered::all && may_be_stale(op, evidence) ? Level::one : Level::majority;
+  IsolationReport report = check_isolation(marked.empty() ? history.operations : marked, evidence.keyspace,
+                                           {.promised = level.value_or(evidence.isolation)});
+  report.is_demanded = level.has_value();
+  return report;
+}
+
 Verdict verdict_on(Row& row, const Evidence& evidence, const Sufficiency& sufficiency, bool has_broken) {
   Demands demands;
   demands.anomalies = row.measured.isolation.is_demanded ? Violation::forbidden : Violation::ignored;
@@ -149,9 +164,7 @@ KeyspaceVerdict judge_keyspace(const History& history, std::string_view keyspace
     for (const Operation* read : judged_bounded_reads(history.operations, keyspace)) checked.push_back(*read);
     evidence.operations = checked;
   }
-  const std::optional<Isolation> level = isolation_in(history, judged, options);
-  measured.isolation = check_isolation(evidence.operations, keyspace, {.promised = level.value_or(evidence.isolation)});
-  measured.isolation.is_demanded = level.has_value();
+  measured.isolation = judge_transactions(history, evidence, ordered, isolation_in(history, judged, options));
   // PASS vouches for everything, EXPECTED only for what a history without an order can show.
   const bool has_broken = measured.order() == Linearizable::no || measured.staleness.stale > 0;
   const Claims claims{.fresh_reads = !has_broken, .objects = !has_broken};

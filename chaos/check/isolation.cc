@@ -23,9 +23,9 @@ std::vector<std::string> list_in(const Value& value) {
   return {elements.begin(), elements.end()};
 }
 
-// A plain read or append is a transaction of one step. A read at ONE promises nothing.
+// A plain read or append is a transaction of one step.
 std::vector<MicroOp> micro_ops_of(const Operation& op) {
-  if (op.kind == Kind::read && op.level != Level::one) return {{.key = op.key.str(), .list = list_in(op.value)}};
+  if (op.kind == Kind::read) return {{.key = op.key.str(), .list = list_in(op.value)}};
   if (op.kind == Kind::append && op.value) return {{.kind = op.kind, .key = op.key.str(), .element = op.value->str()}};
   return history::steps_of(op);
 }
@@ -71,6 +71,8 @@ class IsolationCheck {
     std::vector<AppendedList*> judged;
     for (Key& key : keys_) {
       if (options_.final_state != nullptr) add_end(key);
+      if (key.is_read_as_text && !key.has_only_words)
+        key.list.exclude(fmt::format("an element of {} is no single word, so only a txn can read it", key.name));
       if (key.list.why_excluded().empty()) judged.push_back(&key.list);
     }
     for (AppendedList* list : judged) list->judge_elements();
@@ -89,6 +91,8 @@ class IsolationCheck {
     Key(const std::string& key, TxnFindings& findings) : name(key), list(key, findings) {}
     std::string name;
     AppendedList list;
+    bool is_read_as_text = false;  // not by a transaction
+    bool has_only_words = true;
     Time used_until = Time::min();  // by the done transactions so far
     Time written_until = Time::min();
   };
@@ -110,8 +114,14 @@ class IsolationCheck {
     std::vector<MicroOp> steps = micro_ops_of(op);
     for (MicroOp& step : steps) {
       Key& key = key_of(step.key);
-      if (step.kind == Kind::append) key.list.append(txn, step.element);
+      if (step.kind == Kind::append) {
+        key.list.append(txn, step.element);
+        key.has_only_words &=
+            !step.element.empty() && step.element.find_first_of(element_separators) == std::string::npos;
+      }
       if (!is_done) continue;
+      key.is_read_as_text |= op.kind == Kind::read;
+      if (op.kind == Kind::read && op.level == Level::one) return key.list.read_unordered(txn, step.list);
       if (step.kind == Kind::read) key.list.read(txn, std::move(step.list));
       if (op.invoke < (step.kind == Kind::read ? key.written_until : key.used_until)) overlaps_.emplace_back(txn, &key);
     }
@@ -124,12 +134,14 @@ class IsolationCheck {
     }
   }
 
-  // An inspection may have left the value empty, or have named it by a hash.
   void add_end(Key& key) const {
     const auto held = options_.final_state->find(key.name);
-    const bool is_known =
-        held != options_.final_state->end() && held->second.size() == 1 && held->second[0].value != Value("");
-    if (!is_known || !key.list.end_with(list_in(held->second[0].value))) key.list.end_with_last_read(quiet_);
+    if (held != options_.final_state->end() && held->second.size() == 1) {
+      key.is_read_as_text = true;
+      key.list.end_with(list_in(held->second.front().value));
+    } else if (options_.promised == Isolation::strict_serializable) {  // else the read may be stale
+      key.list.end_with_last_read(quiet_);
+    }
   }
 
   void add_anomalies() {

@@ -4,6 +4,7 @@
 
 #include "chaos/check/judgement.h"
 #include "chaos/check/model.h"
+#include "history/txn.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -65,6 +66,8 @@ bool is_hasty(const Operation& read, std::span<const Operation* const> operation
 void end_with_own_reads(const std::set<std::string>& keys, bool are_reads_fresh, Evidence& evidence) {
   if (!evidence.final_state) return;
   FinalState stored = std::exchange(*evidence.final_state, {});
+  for (const std::string& list : history::keys_of_txns(evidence.operations, evidence.keyspace))
+    evidence.final_state->insert(stored.extract(list));
   const Time healed = evidence.faults.empty() ? Time::min() : evidence.timeline.heal;
   for (const auto& [name, operations] : by_key(evidence.operations, evidence.keyspace)) {
     const std::string key(name);

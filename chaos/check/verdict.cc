@@ -5,6 +5,7 @@
 
 #include "chaos/check/incomplete.h"
 #include "chaos/check/stale_values.h"
+#include "history/txn.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -147,6 +148,9 @@ Measured measure(const Evidence& evidence) {
   m.lost.lost.insert(m.lost.lost.end(), m.jobs.lost_enqueues.begin(), m.jobs.lost_enqueues.end());
   m.isolation =
       check_isolation(operations, evidence.keyspace, {.promised = evidence.isolation, .final_state = final_state});
+  const auto has_end = [&](const std::string& key) { return final_state->contains(key); };
+  if (final_state != nullptr && std::ranges::all_of(history::keys_of_txns(operations, evidence.keyspace), has_end))
+    m.lost.judged += m.isolation.committed;
   m.lost.lost.insert(m.lost.lost.end(), m.isolation.lost.begin(), m.isolation.lost.end());
   if (!m.jobs.lost.empty() || !m.isolation.lost.empty()) std::ranges::sort(m.lost.lost);
   m.convergence = find_convergence(operations, evidence.keyspace, timeline.heal, evidence.samples);

@@ -50,7 +50,7 @@ Text txn_value(std::span<const MicroOp> steps) {
   JsonWriter json;
   json.begin_array();
   for (const MicroOp& step : steps) {
-    put_name(json.begin_array().string(step.kind == Kind::append ? "append" : "r"), step.key);
+    json.begin_array().string(step.kind == Kind::append ? "append" : "r").string(step.key);
     if (step.kind == Kind::append) {
       put_name(json, step.element);
     } else if (step.list.empty()) {

@@ -21,7 +21,7 @@ struct MicroOp {
   friend bool operator==(const MicroOp&, const MicroOp&) = default;
 };
 
-// Writes keys and elements that are integers as numbers, and an empty list as null.
+// Writes elements that are integers as numbers, and an empty list as null.
 Text txn_value(std::span<const MicroOp> steps);
 // Accepts untrusted text. Error: invalid.
 Result<std::vector<MicroOp>> parse_txn(std::string_view value);

@@ -38,14 +38,19 @@ def test_the_manual_shows_the_real_output(tmp_path: Path) -> None:
 
 
 APPEND, READ = done([["append", "x", 1]]), done([["r", "x", [1]]])
-STALE = done([["r", "x", []]], 20)
+FRESH, STALE = done([["r", "x", [1]]], 20), done([["r", "x", []]], 20)
+AT_ONE = {**done(["x", []], 20, "read"), "level": "one"}
 NOTE = {"process": "nemesis", "type": "info", "time": 0, "f": "promises_isolation serializable"}
 
 
 @pytest.mark.parametrize("events, status, said", [
-    ([APPEND, READ], 0, "PASS"),
-    ([{name: event[name] for name in event if name != "f"} for event in (APPEND, READ)], 0, "PASS"),
-    ([APPEND, done([["r", "x", [1]]], 20)], 2, "use more clients"),
+    ([APPEND, READ, FRESH], 0, "PASS"),
+    ([{name: event[name] for name in event if name != "f"} for event in (APPEND, READ, FRESH)], 0, "PASS"),
+    ([APPEND, FRESH], 2, "use more clients"),
+    ([APPEND, READ, FRESH, AT_ONE], 0, "PASS"),
+    ([APPEND, READ, FRESH, AT_ONE, {**NOTE, "f": "promises_order"}], 4, "stale read"),
+    ([APPEND, READ, FRESH, {**AT_ONE, "value": ["x", [9]]}], 4, "garbage-read"),
+    ([done([["append", "x", "a b"]]), done(["x", ["a b"]], 20, "read")], 2, "no single word"),
     ([APPEND, APPEND, READ], 2, "its own element"),
     ([APPEND, READ, done(["x", None], 10, "delete"), STALE], 2, "is no append"),
     ([APPEND, done(["x", 2], 5, "append"), done(["x", [1, 2]], 20, "read")], 0, "PASS"),
@@ -66,7 +71,8 @@ def test_a_history_gets_its_verdict_or_a_way_out(events: list[Event], status: in
 
 def test_the_export_has_the_steps(tmp_path: Path) -> None:
     path = save(tmp_path / "history", [APPEND, {**APPEND, "type": "fail"}, READ])
-    assert [one["Input"]["steps"] for one in json.loads(check(path, "--as", "porcupine").stdout)] == [APPEND["value"], READ["value"]]
+    exported = json.loads(check(path, "--as", "porcupine").stdout)
+    assert [one["Input"]["steps"] for one in exported] == [APPEND["value"], READ["value"]]
 
 
 def test_writes_without_a_revision_fit_the_reads_that_have_one(tmp_path: Path) -> None:

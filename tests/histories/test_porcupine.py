@@ -59,7 +59,8 @@ def test_both_find_the_same_transactions_wrong(level: str, tmp_path: Path) -> No
     wrong = porcupine(save(tmp_path / "all.jsonl", itertools.chain(*histories)), "./lists", level)
     judged = {}
     for first in range(0, TXN_HISTORIES, 100):
-        judged.update(keyspaces(save(tmp_path / "part.jsonl", itertools.chain(*histories[first:first + 100])), "--isolation", level))
+        part = save(tmp_path / "part.jsonl", itertools.chain(*histories[first:first + 100]))
+        judged.update(keyspaces(part, "--isolation", level))
     names = collections.Counter(anomaly["name"] for one in judged.values() for anomaly in one["isolation"]["anomalies"])
     print(f"Porcupine: {TXN_HISTORIES - len(wrong)} {level}, {len(wrong)} not; rift check: {dict(names)}")
     assert 0.25 < len(wrong) / TXN_HISTORIES < 0.75 and len(names) >= 14

@@ -90,9 +90,11 @@ TEST(Isolation, LetsAnUnknownTransactionCommitLateOrNeverButNotInPart) {
 }
 
 TEST(Isolation, FindsLostAppendsByTheFinalStateOrTheLastRead) {
-  const FinalState end{{"x", {"2"}}, {"y", {""}}, {"z", {"(hash 1)"}}};
+  const FinalState end{{"x", {"2"}}};
   const auto operations = transactions_in("@0 x+1, @0 x+2, @0 y+1 z+1, @0 w+1, @1 y=, @2 w=");
   EXPECT_EQ(check_isolation(operations, "", {.final_state = &end}).lost, (std::vector<std::uint64_t>{1, 4}));
+  EXPECT_EQ(check_isolation(operations, "", {Isolation::serializable, &end}).lost.size(), 1U);
+  EXPECT_EQ(anomalies_in("x+1", &end), "garbage-read lost-append");
 }
 
 TEST(Isolation, NeedsOverlappingCommitsOnAKeyThatWasRead) {
