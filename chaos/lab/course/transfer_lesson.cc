@@ -48,8 +48,9 @@ Cue TransferLesson::go_on(const Scene& scene, const SendSingle& send) {
   if (outcome_ && *outcome_) {
     const Response outcome = **std::exchange(outcome_, nullptr);
     transfer_.note_response(outcome);
-    transfer_.story.push_back("The transfer → " + response_in_words(transfer_.request(cut_off_[0]), outcome));
-    if (stage_ == Stage::cut) return {.error = why_cut_missed};
+    if (stage_ == Stage::cut || outcome.outcome != Outcome::not_done) return {.error = why_cut_missed};
+    transfer_.story.push_back(fmt::format("{} gives up, and tells its client “not done”. It cannot tell {}.",
+                                          to_string(cut_off_[0]), transfer_.to.partition));
   }
   if (response_) return *response_ ? take_response(**std::exchange(response_, nullptr)) : Cue();
   if (now_ < resumes_) return {};

@@ -98,7 +98,10 @@ Result<std::string> Simulation::follow_transfer(NodeId node) {
   for (const Transfer::Account& account : {transfer.from, transfer.to}) {
     if (std::ranges::any_of(disks_.copies(keyspace, account.key), [](const Copy& it) { return it.value.has_value(); }))
       continue;
-    if (const Response opened = await(transfer.opening(account, node)); opened.outcome != Outcome::done)
+    Response opened = await(transfer.opening(account, node));
+    // A node without a replica learns the leader from this refusal.
+    if (opened.code == Code::not_leader) opened = await(transfer.opening(account, node));
+    if (opened.outcome != Outcome::done)
       return fail(Code::not_ready,
                   "cannot open the account " + account.key + ": " + opened.why + "; heal the cluster first");
   }

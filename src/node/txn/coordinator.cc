@@ -84,7 +84,10 @@ void Coordinator::on_vote(std::size_t part, Response response) {
     response = rift::refuse({}, Code::overloaded, "too many large transactions are pending on this node");
   std::vector<SplitTxn::Part>& parts = txn_.parts();
   parts[part].vote = reply_in(response);
-  note(response, part, parts[part].vote ? "has locked its keys" : "could not lock its keys");
+  note(response, part,
+       parts[part].vote                        ? "has locked its keys"
+       : response.outcome == Outcome::not_done ? "could not lock its keys"
+                                               : "did not vote in time");
   if (parts[part].vote) {
     hold(response.value.size());
     attempt_.reached = std::min(attempt_.reached, response.receipt.reached, is_weaker);

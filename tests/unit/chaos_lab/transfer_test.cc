@@ -90,7 +90,7 @@ void expect_lesson_holds(int seed) {
   page.pass_until_told("has unlocked bob");
   EXPECT_EQ(page.scene["troubles"].size(), 1U) << "the coordinator is still cut off";
   while (page.scene["playing"]["name"] != "") page.pass(1000);
-  for (const char* claim : {"The transfer → Not done",
+  for (const char* claim : {"tells its client “not done”",
                             "Read bob at MAJORITY → Not done: [^\"]* in bank/1 [^\"]* waits for the decision of bank/0",
                             "Write erin, also in bank/1 → Done", "Read bob at ONE → n. returned: “100”"})
     EXPECT_THAT(page.scene["transfer"]["story"].dump(), ContainsRegex(claim));
