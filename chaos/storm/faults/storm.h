@@ -146,6 +146,7 @@ class Storm {
   // txn_ambushes.cc
   void ambush_a_transaction();
   void strike_between(NodeId coordinator, NodeId participant);
+  void hide_a_commit(NodeId coordinator, NodeId participant);
   void delay_links_of(NodeId id);
 
   NodeId any_node();

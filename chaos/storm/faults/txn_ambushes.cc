@@ -30,13 +30,15 @@ void Storm::ambush_a_transaction() {
   if (random().chance(0.3)) return delay_links_of(any_node());
   if (duel_) return;  // it watches the network
   using enum wire::TxnPhase;
-  constexpr wire::TxnPhase phases[] = {prepare, prepare, decide, decide, decide, finish};
+  constexpr wire::TxnPhase phases[] = {prepare, prepare, prepare, decide, decide, decide, finish};
   const wire::TxnPhase phase = phases[random().below(std::size(phases))];
   // Reads at ALL wait for this node, and so span the ambush.
   if (random().chance(0.4)) cluster_.node(any_node()).pause(random().between(300ms, 500ms));
   cluster_.network().watch([this, phase, has_struck = false](NodeId from, NodeId to, const Bytes& frame) mutable {
     if (has_struck || !carries_phase(frame, phase)) return;
     has_struck = true;
+    if (phase == prepare && random().chance(0.5))
+      return cluster_.world().after(400us, [this, from, to] { hide_a_commit(from, to); });
     cluster_.world().after(random().between(0ms, 3ms), [this, from, to] { strike_between(from, to); });
   });
 }
@@ -62,6 +64,26 @@ void Storm::strike_between(NodeId coordinator, NodeId participant) {
       cluster_.network().cut(participant, coordinator);
       return heal_later();
   }
+}
+
+// A leader votes, and dies before its followers learn that the prepare is committed. Slow disks
+// then let its successor take writes before it knows of the intent.
+void Storm::hide_a_commit(NodeId coordinator, NodeId participant) {
+  if (is_over_) return;
+  note("hidden_commit");
+  sim::World& world = cluster_.world();
+  for (const NodeId id : cluster_.ids()) {
+    if (id == participant || id == coordinator) continue;
+    cluster_.network().set_quality(participant, id, {.delay = 1500ms});
+    world.after(200ms, [this, id] { cluster_.node(id).disk().stall(60ms); });
+    world.after(1500ms, [this, id, participant] {
+      cluster_.node(id).disk().stall(0s);
+      cluster_.network().set_quality(participant, id, {});
+    });
+  }
+  world.after(6ms, [this, participant] {
+    if (!is_over_ && is_usable(participant)) take_down(participant, any_crash());
+  });
 }
 
 // Some of the node's messages take about as long as a participant waits before it inquires.

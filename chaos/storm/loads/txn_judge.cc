@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -17,10 +18,11 @@ namespace {
 bool is_bank_account(ByteView key) { return key.starts_with("account"); }
 std::int64_t balance_in(const Bytes& value) { return std::strtoll(value.to_string().c_str(), nullptr, 10); }
 
-// The comparisons and steps that do the same. Range deletes and the upkeep of a lock have none.
+// The comparisons and steps that do the same. Range deletes and renewals of a lock have none.
 Operands as_txn(const caller::Operation& op) {
   if (op.verb == Verb::txn || op.verb == Verb::multi_get) return *op.operands;
   if (op.verb == Verb::get) return {.then_steps = {{.key = op.key}}};
+  if (op.verb == Verb::unlock) return {.then_steps = {{.verb = Verb::del, .key = op.key}}};
   Operands txn;
   if (op.verb == Verb::cas) txn.compares = {{.key = op.key, .condition = op.condition}};
   if (op.verb == Verb::cas || op.verb == Verb::put || (op.verb == Verb::lock && op.condition == Condition()))
@@ -56,11 +58,12 @@ class TxnJudge {
       if (is_txn && response.results->parts.size() > 1)
         ++result_.marks[response.receipt.duplicate ? "sim.txn_replayed" : "sim.txn_done"];
     }
-    if (!ran_then && !ran_else) return;
     const auto is_refusal = [](const Response& r) { return r.outcome == Outcome::not_done; };
     const auto is_final_refusal = [&](const Response& r) { return is_refusal(r) && is_settled(r); };
-    if (std::ranges::all_of(all, is_refusal) || std::ranges::any_of(all, is_final_refusal))
-      object("NOT DONE took effect");
+    const bool is_refused = std::ranges::all_of(all, is_refusal) || std::ranges::any_of(all, is_final_refusal);
+    if (!is_refused && done == all.end()) allow_deletes(txn);
+    if (!ran_then && !ran_else) return;
+    if (is_refused) object("NOT DONE took effect");
     if (ran_then && ran_else) object("both branches ran");
     if (done == all.end()) ++result_.marks["sim.txn_unknown_took_effect"];
     add_steps(txn, ran_then, done != all.end() ? &*done : nullptr);
@@ -75,10 +78,15 @@ class TxnJudge {
           object(fmt::format("{} differs by {} from the transfers that left a receipt", key.view(), error));
         continue;
       }
-      // Expiries, and deletes whose revision nobody was told, may have happened at any time.
+      // Expiries, and deletes with an unknown outcome, may have happened at any time.
+      const Event* last = nullptr;
       for (const Event* event : events) {
+        const Event* before = std::exchange(last, event);
         if (appended_.contains(event)) continue;
-        if (event->kind == Event::Kind::put) object("nobody wrote " + event->value.to_string());
+        const bool has_cause = event->kind == Event::Kind::expired
+                                   ? may_expire_.contains(before)
+                                   : event->kind == Event::Kind::del && unknown_deletes_[key]-- > 0;
+        if (!has_cause) object(fmt::format("nothing explains revision {} of {}", event->revision.value(), key.view()));
         append(*event);
         record(Time(), evidence_.end);
       }
@@ -118,30 +126,67 @@ class TxnJudge {
       if (has_item) items.erase(item);
     }
     if (!audited.empty() && !has_right_total(audited)) object("an audit found a wrong total");
-    if (op.verb == Verb::del_range && done != nullptr && done->results) {
-      for (const Event& event : evidence_.events.at(op.partition)) {
-        if (event.revision == done->results->revision) append(event);
-      }
-    }
+    if (op.verb == Verb::del_range) add_range_delete(*done);
     record(earliest_effect(done), std::min(exchange_->done_at, evidence_.end));
-    for (const Item& item : items) {  // a scan is atomic for each key only
-      if (op.verb == Verb::scan && !is_bank_account(item.key)) add_read(item);
-      record(earliest_effect(done), exchange_->done_at);
+    if (op.verb == Verb::scan) add_scan(*done);
+  }
+
+  // The last change up to `revision` of each key in the operation's range; null: it had none yet.
+  std::map<Bytes, const Event*> range_at(Revision revision) const {
+    const caller::Operation& op = exchange_->operation;
+    std::map<Bytes, const Event*> state;
+    for (const Event& event : evidence_.events.at(op.partition)) {
+      if (event.key < op.key || (op.operands && event.key >= op.operands->range_end) || is_bank_account(event.key))
+        continue;
+      const Event*& last = state[event.key];
+      if (event.revision <= revision) last = &event;
     }
+    return state;
+  }
+
+  void add_range_delete(const Response& done) {
+    const Revision revision = done.version.modify_revision;
+    if (revision == Revision()) return;  // it found nothing, in a state that it does not name
+    for (const auto& [key, last] : range_at(revision)) {
+      if (last != nullptr && last->revision == revision) append(*last);
+      add_read({.key = key, .version = {.modify_revision = last != nullptr ? last->revision : Revision()}});
+    }
+  }
+
+  // A scan is atomic for each key only.
+  void add_scan(const Response& done) {
+    const std::vector<Item>& items = done.results->items;
+    for (const auto& [key, last] : range_at(done.results->revision)) {
+      const auto item = std::ranges::find(items, key, &Item::key);
+      add_read(item != items.end()
+                   ? *item
+                   : Item{.key = key, .version = {.modify_revision = last != nullptr ? last->revision : Revision()}});
+      record(earliest_effect(&done), exchange_->done_at);
+    }
+  }
+
+  void allow_deletes(const Operands& txn) {
+    for (const Step& step : txn.then_steps) unknown_deletes_[step.key] += step.verb == Verb::del ? 1 : 0;
+    if (exchange_->operation.verb != Verb::del_range) return;
+    for (const auto& [key, last] : range_at(Revision())) ++unknown_deletes_[key];
   }
 
   void add_step(const Step& step, const Item* item) {
     if (step.verb == Verb::increment) object("it took effect although a step must fail");
     if (step.verb == Verb::get && item != nullptr) add_read(*item);
     const Revision told = item != nullptr && item->found ? item->version.modify_revision : Revision();
-    if (step.verb == Verb::del && told != Revision()) {
+    if (step.verb == Verb::del && item != nullptr && item->found) {
       const Event* event = change_at(step.key, told);
+      // In a transaction, the step before has read the key.
+      if (told == Revision() && !steps_.empty() && steps_.back().list.size() < changes_[step.key].size())
+        event = changes_[step.key][steps_.back().list.size()];
       event != nullptr && event->kind == Event::Kind::del ? append(*event) : object("a delete is missing");
     }
     if (step.verb != Verb::put) return;
     const auto put = puts_.find(step.value);
     if (put == puts_.end()) return object(fmt::format("it took effect, but {} was never written", step.value.view()));
     if (told != Revision() && item->version != put->second->version) object("the response has a wrong version");
+    if (step.ttl > Duration() || exchange_->operation.verb == Verb::lock) may_expire_.insert(put->second);
     append(*put->second);
   }
 
@@ -209,6 +254,8 @@ class TxnJudge {
   std::map<Bytes, std::vector<const Event*>> changes_;  // by key
   std::map<Bytes, const Event*> puts_;                  // by value
   std::set<const Event*> appended_;
+  std::set<const Event*> may_expire_;
+  std::map<Bytes, int> unknown_deletes_;
   std::map<Bytes, std::int64_t> moved_;
   const Exchange* exchange_ = nullptr;   // the one being judged
   std::vector<history::MicroOp> steps_;  // for the next record()

@@ -223,9 +223,11 @@ void TxnLoad::submit(Exchange& exchange, caller::Operation copy, sim::SimClient&
 void TxnLoad::follow_up(Exchange& exchange, const caller::Completion& completion) {
   const Response& response = completion.response;
   const caller::Operation& operation = exchange.operation;
-  if (response.outcome == Outcome::done) {
+  if (response.outcome == Outcome::done && operation.verb != Verb::unlock) {
     for (const Item& item : items_in(operation, response)) {
       if (item.found && item.version.modify_revision > seen_[item.key].version.modify_revision) seen_[item.key] = item;
+      const bool is_unapplied = item.found && item.version.modify_revision == Revision();
+      if (is_unapplied && exchange.responses.size() == 1 && item.key.view().starts_with("cell")) chase(item.key);
     }
     if (operation.verb == Verb::txn && response.results) read_with_token(exchange, *response.results);
   }
@@ -233,6 +235,19 @@ void TxnLoad::follow_up(Exchange& exchange, const caller::Completion& completion
     return;
   if (!operation.request_id.empty()) return send(exchange, in_another_order(operation));
   if (completion.op) send(exchange, {.verb = Verb::resolve, .key = operation.key, .about = completion.op});
+}
+
+// A committed write may still be an intent. Tries to overtake it, and to read past it.
+void TxnLoad::chase(const Bytes& cell) {
+  const Bytes& neighbour = any_of(cells_in_[topology::place(keyspace_, cell).id]);
+  for (const Bytes& key : {cell, neighbour})
+    begin({.verb = Verb::put,
+           .key = key,
+           .value = draw_put(key).value,
+           .retry = caller::RetryPolicy{.back_off_max = 50ms}});
+  Exchange& read = add({.level = Level::one, .key = cell, .deadline = 1s, .max_staleness = 100ms});
+  read.invoke += 200ms;
+  send(read, read.operation, 200ms);
 }
 
 void TxnLoad::read_with_token(const Exchange& exchange, const Results& results) {
