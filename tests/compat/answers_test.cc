@@ -2,6 +2,7 @@
 // the SDK of an earlier release, and the folder of a cluster that an earlier release created.
 #include <gmock/gmock.h>
 
+#include <map>
 #include <utility>
 
 #include "cluster/plan.h"
@@ -261,6 +262,17 @@ TEST_F(CompatCluster, AFolderWithRegionsAndItsBackupOpenWhole) {
   ASSERT_EQ(run({"backup", "restore", folder().path() + "/backup", "--ks", "bank", "--as", "again"}).exit, 0);
   EXPECT_THAT(run({"keyspace", "ls"}).out,
               ContainsRegex("again .*leaders in eu.bank .*leaders in eu.carts .*local_majority +each_majority"));
+}
+
+// The nodes were killed during transfers of 1 between new keys. bank/0 had committed 26. bank/1 had
+// applied 21, and held ten intents.
+TEST_F(CompatCluster, AFolderWithOpenTransactionsEndsThemAsDecided) {
+  open(baseline_path("cluster.tar.xz", "ddb12f1"));
+  EXPECT_EQ(run({"members", "torn"}).out, "bank: found 0 torn and 26 whole transactions across partitions\n");
+  std::map<std::string, int> counts;
+  std::istringstream lines(run({"export", "--ks", "bank"}).out);
+  for (std::string line; std::getline(lines, line);) ++counts[json::parse(line).at("value").get<std::string>()];
+  EXPECT_EQ(counts, (std::map<std::string, int>{{"-1", 26}, {"0", 40}, {"1", 26}}));
 }
 
 // The nodes were restarted after `large` was written, and killed after the other writes.

@@ -72,6 +72,7 @@ def test_a_backup_under_load_has_whole_transactions(tmp_path: Path) -> None:
     with running(tmp_path, 1) as cluster:
         rift = cluster.rift
         rift("keyspace create bank --mode cp --partitions 12")
+        cluster.await_health()
         assert rift.json("members torn")["transactions"] == []
         with transferring(cluster):
             assert [total(rift) for _ in range(10)] == [0] * 10

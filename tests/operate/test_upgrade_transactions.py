@@ -31,7 +31,8 @@ def test_transactions_wait_for_the_last_node(tmp_path: Path) -> None:
         assert rift.call(str(old), "get", "--ks", "bank", "k0").stdout == "0\n"
 
         cluster.nodes[2].stop()
-        assert "storage format 8" in rift.call(str(old), "serve", "--id", "3", "--data", str(cluster.nodes[2].data)).stderr
+        downgrade = rift.call(str(old), "serve", "--set", "node.id=3", "--set", f"node.data={cluster.nodes[2].data}")
+        assert "of a newer release" in downgrade.stderr
         for number, words in ((3, "replace n3 --at"), (4, "add")):
             cluster.nodes.append(stranger := Node(tmp_path, number, data=str(tmp_path / f"empty{number}")))
             stranger.start(old)
