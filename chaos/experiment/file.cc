@@ -140,6 +140,12 @@ Result<void> read_accounts(Table& table, const Experiment& experiment, LoadPlan&
   TRY(table.number("accounts", plan.shape.accounts, 2, txn_gets_max));
   if (plan.shape.accounts == 0) return {};
   if (plan.workload != load::Workload::wallet) return table.wrong(R"('accounts' needs workload = "wallet")");
+  for (const topology::KeyspaceSpec* spec : experiment.keyspaces_of(plan)) {
+    if (spec->mode == Mode::ap && spec->partitions > 1)
+      return table.wrong(fmt::format(
+          "an audit of several partitions needs a transaction, but {} is ap; use a cp keyspace or one partition",
+          spec->name));
+  }
   plan.shape.write_share = 0.95;  // an audit locks every account
   for (const LoadPlan& other : experiment.loads) {
     const bool may_meet = other.keyspace.empty() || plan.keyspace.empty() || other.keyspace == plan.keyspace;

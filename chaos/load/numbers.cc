@@ -29,7 +29,9 @@ std::string account(const Clients& clients, std::size_t number) {
   return fmt::format("{}{}", wallet_of(clients), number);
 }
 
-caller::Operation read_accounts(const Clients& clients, Verb verb, const std::vector<std::size_t>& numbers) {
+// In a cp keyspace, it reads them as they were at one moment.
+caller::Operation read_accounts(const Clients& clients, const std::vector<std::size_t>& numbers) {
+  const Verb verb = clients.mode == Mode::cp ? Verb::txn : Verb::multi_get;
   caller::Operation request = request_of(clients, verb, account(clients, numbers.front()));
   for (const std::size_t number : numbers)
     request.operands.ensure().then_steps.push_back({.key = Bytes(account(clients, number))});
@@ -165,9 +167,7 @@ Action draw_wallet(const Clients& clients, Client& client) {
     transfer->numbers.resize(account_count);
     std::iota(transfer->numbers.begin(), transfer->numbers.end(), std::size_t{0});
   }
-  // Only a txn reads all accounts as they were at one moment.
-  const Verb verb = reads_all && clients.mode == Mode::cp ? Verb::txn : Verb::multi_get;
-  Action action = single(clients, client, read_accounts(clients, verb, transfer->numbers));
+  Action action = single(clients, client, read_accounts(clients, transfer->numbers));
   action.record.key = wallet_of(clients);
   if (is_read) action.record.amount = opening_balance * clients.accounts;  // the total to expect
   action.record.kind = is_read ? history::Kind::read : history::Kind::transfer;

@@ -78,7 +78,7 @@ Compare unchanged(const Bytes& key, const Item& read) {
 Action draw_transaction(const Clients& clients, Client& client, Time scheduled) {
   const MicroOps steps = draw_micro_ops(clients, client, scheduled);
   caller::Operation txn = request_of(clients, Verb::txn, steps.front().key);
-  caller::Operation read = request_of(clients, Verb::multi_get, steps.front().key);
+  caller::Operation read = txn;
   bool reads_first = false;
   for (const history::MicroOp& step : steps) {
     const bool appends = step.kind == history::Kind::append;

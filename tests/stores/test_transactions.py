@@ -66,6 +66,7 @@ def test_simulated_lists_and_accounts_survive_a_kill(tmp_path: Path) -> None:
     (f"{TXN}script = true", "'script' needs"),
     (f'{TXN}max_staleness = "1s"', "'txn' needs current reads"),
     (f"{TXN}accounts = 9", "'accounts' needs"),
+    (f'[[keyspace]]\nname = "a"\nmode = "ap"\npartitions = 2\n{WALLET}accounts = 9', "needs a transaction, but a is ap"),
     (f"{WALLET}accounts = 1025", "1024"),
     (f"{WALLET}accounts = 8\n{WALLET}accounts = 9", "the same 'accounts'"),
     ('[[step]]\nat = "1s"\nmembers = "shrink n2"', "the cluster chooses the replicas"),
