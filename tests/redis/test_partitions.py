@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 import redis
 
-from conftest import NODES, Cluster
-from resp import PATIENCE
+from conftest import NODES, Cluster, wait_until
+from resp import PATIENCE, Connection
 
 WIDE = 30
 
@@ -75,3 +75,30 @@ def test_a_multi_wakes_clients_that_wait_in_each_partition(clients: list[Any]) -
             pipe.rpush(queue, "job")
         pipe.execute()
         assert list(popped) == [(queue, "job") for queue in queues]
+
+
+def test_a_locked_key_fails_alone_and_names_the_cause(cluster: Cluster) -> None:
+    db = WIDE + 1
+    cluster.create("thin", "cp", db, "--partitions 3 --copies 1")
+    owners = {key: cluster.rift.json(f"put --ks thin {key} 0")["receipt"]["served_by"] for key in "abcd"}
+    home = owners["a"]
+    key = next(key for key in owners if owners[key] != home)
+
+    def cut_hits_a_commit() -> bool:
+        with Connection(cluster.ports[home], db) as writer, Connection(cluster.ports[owners[key]], db) as locked, \
+                Connection(cluster.ports[owners[key]], db) as free:
+            writer.send([words for n in range(2000) for words in (["MULTI"], ["MSET", "a", n, key, n], ["EXEC"])])
+            cluster.rift(f"net cut {home} / {','.join(set(NODES) - {home})}")
+            try:
+                locked.send([("SET", key, "late")])
+                free.must("SET", f"{{{key}}}:free", 1)
+                reply = locked.read()
+                assert reply.value == "OK" or reply.is_error("REFUSED") and "waits for the decision of thin/" in reply.value
+                return reply.is_error()
+            finally:
+                cluster.mend("net heal")
+
+    wait_until("a key stays locked", cut_hits_a_commit)
+    with Connection(cluster.ports[home], db) as reader:
+        wait_until("the lock has ended", lambda: not reader.ask("GET", key).is_error())
+        assert len(set(reader.must("MGET", "a", key))) == 1
