@@ -262,7 +262,8 @@ void CpQueue::on_refusal(Group& group, const Response& response) {
   likely_keys_.clear();
   if (response.outcome == Outcome::not_done && may_be_of_one_key(response)) return hold(group, error_of(response));
   const bool is_of_one_job = response.code == Code::too_large || response.code == Code::condition_failed ||
-                             response.code == Code::disk_full || response.code == Code::invalid;
+                             response.code == Code::disk_full || response.code == Code::invalid ||
+                             (options_.spans && response.code == Code::level_unreachable);
   const bool is_final =
       is_of_one_job || response.code == Code::unknown_keyspace || response.code == Code::level_unreachable;
   const bool may_split = response.outcome == Outcome::not_done && is_of_one_job;

@@ -22,7 +22,10 @@ void Holds::add(Job& job, const Bytes& refusal, bool names_all_keys) {
   const Time now = store_.now().steady;
   const bool has_room = trials_.size() + job.keys.size() <= trials_max;
   if (now < job.hold.next_trial || !has_room) {
-    job.hold.runs_alone = !names_all_keys || !has_room;
+    // A partition may refuse only prepares, which no trial shows.
+    const auto partition = [this](const Bytes& key) { return topology::place(keyspace_, key).id; };
+    const bool spans = std::ranges::adjacent_find(job.keys, std::not_equal_to(), partition) != job.keys.end();
+    job.hold.runs_alone = spans || !names_all_keys || !has_room;
     job.hold.paused_until = paused_until_ = now + hold_pause;
     why_paused_ = refusal;
     return;

@@ -138,6 +138,15 @@ TEST_F(RedisAcrossPartitions, APartitionWithoutLeaderHoldsUpOnlyItsOwnCommands) 
   EXPECT_EQ(ask(b, "", seconds(4)), refused);
 }
 
+TEST_F(RedisAcrossPartitions, ARefusalThatNoTrialShowsHitsOnlyItsOwnCommand) {
+  for (const Code code : {Code::overloaded, Code::level_unreachable}) {
+    refuse_steps(code, [](const Step& step) { return step.key == "x" && step.verb == Verb::put; });
+    send(b, "mset x 1 y 1\n");
+    EXPECT_EQ(ask(a, "mset y 1 z 1", std::chrono::milliseconds(100)), "+OK");
+    EXPECT_EQ(ask(b, "", seconds(4)), refused);
+  }
+}
+
 TEST_F(RedisAcrossPartitions, RefusalsNameTheirCause) {
   EXPECT_THAT(ask(a, "blpop x y 0"), HasSubstr("a blocking command works within one"));
   EXPECT_THAT(ask(a, "eval return 2 x y"), HasSubstr("a script works within one"));
