@@ -56,7 +56,7 @@ def test_many_keys(clients: list[Any], count: int) -> None:
 
 
 def test_large_values(clients: list[Any]) -> None:
-    values = {f"large:{n}": str(n) * 300_000 for n in range(8)}
+    values = {f"large:{n}": str(n) * 200_000 for n in range(8)}
     with pytest.raises(redis.ResponseError, match="use smaller batches"):
         clients[0].mset(values)
     assert all(clients[0].setnx(key, value) for key, value in values.items())
@@ -80,7 +80,7 @@ def test_a_multi_wakes_clients_that_wait_in_each_partition(clients: list[Any]) -
 def test_a_locked_key_fails_alone_and_names_the_cause(cluster: Cluster) -> None:
     db = WIDE + 1
     cluster.create("thin", "cp", db, "--partitions 3 --copies 1")
-    owners = {key: cluster.rift.json(f"put --ks thin {key} 0")["receipt"]["served_by"] for key in "abcd"}
+    owners = {key: NODES[cluster.rift.json(f"put --ks thin {key} 0")["receipt"]["served_by"] - 1] for key in "abcd"}
     home = owners["a"]
     key = next(key for key in owners if owners[key] != home)
 
