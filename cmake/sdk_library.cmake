@@ -12,7 +12,7 @@ foreach(file
     topology/catalog topology/owners topology/partitioner topology/moves topology/verify topology/durability topology/address
     topology/regions
     kv/bulk kv/map_age kv/position kv/request kv/request_id kv/retry kv/token kv/weight
-    history/history history/json history/record history/text history/writer
+    history/history history/json history/record history/text history/txn history/writer
     rpc/catalog rpc/keepalive rpc/kv_replies rpc/kv_requests rpc/loop rpc/tls
     rpc/txn_messages)
   list(APPEND riftkv_sources "${riftkv_top}/src/${file}.cc")
