@@ -37,7 +37,7 @@ class AppendedList {
   AppendedList(std::string key, TxnFindings& findings) : key_(std::move(key)), findings_(findings) {}
 
   void append(std::uint32_t txn, const std::string& element);
-  void read(std::uint32_t txn, std::vector<std::string> list);                   // only if it is done
+  void read(std::uint32_t txn, std::vector<std::string> list);                   // it is done
   void read_unordered(std::uint32_t txn, const std::vector<std::string>& list);  // it may be stale
   void end_with(std::vector<std::string> list);
   // The last read stands for the final state, if it began after `quiet`.
