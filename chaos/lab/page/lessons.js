@@ -94,10 +94,11 @@ export function showLesson(next, hasJumped) {
   // The evidence would scroll out of the lanes while the student reads the answer.
   if (next.finished.name !== "" && scene?.finished.name === "") pause();
   const hasBegunOrEnded = (next.playing.name || next.finished.name) !== "" && next.playing.name !== scene?.playing.name;
+  const hasNewStep = next.transfer?.story.length !== scene?.transfer?.story.length && next.playing.name !== "";
   scene = next;
   paint();
   const isAboutLogs = next.playing.name !== "" && byId("raft-logs").offsetParent !== null;
-  if (hasBegunOrEnded) reveal(isAboutLogs ? "raft" : next.transfer ? "transfer" : "lanes");
+  if (hasBegunOrEnded || hasNewStep) reveal(isAboutLogs ? "raft" : next.transfer ? "transfer" : "lanes");
 }
 
 export async function setUpLessons() {
