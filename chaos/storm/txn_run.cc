@@ -21,7 +21,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-enum class TxnVariant : std::uint8_t { plain, backups, wrong_clock_rates, upgrade };
+enum class TxnVariant : std::uint8_t { regions, backups, wrong_clock_rates, upgrade };
 
 sim::Cluster::Options draw_txn_cluster(Rng& random, const RunOptions& options, TxnVariant variant) {
   sim::Cluster::Options cluster;
@@ -32,7 +32,14 @@ sim::Cluster::Options draw_txn_cluster(Rng& random, const RunOptions& options, T
   cluster.cp.compaction.patience = 1;
   cluster.cp.snapshot.chunk_records_max = 32 + random.below(200);
   cluster.cp.verify_every = 64;
-  if (variant == TxnVariant::wrong_clock_rates) cluster.clock_rate_error_max = 0.4;
+  if (variant == TxnVariant::wrong_clock_rates) cluster.clock_rate_error_max = 0.5;
+  // Only between regions does a new leader propose writes before it has applied its log.
+  fault::Geography& geography = cluster.network.geography;
+  for (std::uint32_t n = 1; variant == TxnVariant::regions && n <= cluster.nodes; ++n) {
+    const std::string name = fmt::format("r{}", n);
+    for (const fault::Region& other : geography.regions) geography.round_trips[{other.name, name}] = 16ms;
+    geography.regions.push_back({.name = name, .nodes = {NodeId(n)}});
+  }
   return cluster;
 }
 

@@ -1,6 +1,6 @@
 // A run of `rift sim --with transactions`: a cp keyspace whose partitions have different replicas,
-// under the storm and its ambushes of two-phase commit. Of four seeds, one has backups, one has a
-// rolling upgrade, and one has steady clocks that run up to 40 % too fast or too slowly.
+// under the storm and its ambushes of two-phase commit. The seeds take turns to add regions,
+// backups, steady clocks whose rates are wrong by up to 50 %, or a rolling upgrade.
 #pragma once
 
 #include "chaos/sim/cluster.h"

@@ -52,7 +52,8 @@ TEST(Transactions, StayStrictlySerializableInStorms) {
     EXPECT_GT(reached[name], 0U) << name;
 }
 
-// Five nodes, and three partitions with three replicas each.
+// Five nodes, and three partitions with three replicas each. Clients are as far from the nodes as
+// the nodes are from each other.
 struct ShardedBank {
   ShardedBank() {
     MUST(cluster.found());
@@ -71,10 +72,14 @@ struct ShardedBank {
 
   // A client of one node sends each request once. Any other chooses its nodes, and retries.
   SimClient& client(NodeId node = {}) {
+    const SimNetwork::Options link;
     const caller::Options caller{.pinned = node != NodeId(), .retry = node == NodeId()};
-    return *clients.emplace_back(std::make_unique<SimClient>(
-        world, cluster.nodes(),
-        SimClient::Options{.sink = SinkId(clients.size() + 1), .pinned = node, .caller = caller}));
+    return *clients.emplace_back(std::make_unique<SimClient>(world, cluster.nodes(),
+                                                             SimClient::Options{.sink = SinkId(clients.size() + 1),
+                                                                                .pinned = node,
+                                                                                .caller = caller,
+                                                                                .delay_min = link.delay_min,
+                                                                                .delay_max = link.delay_max}));
   }
 
   Response call(SimClient& sender, caller::Operation operation) {
@@ -220,7 +225,6 @@ TEST(Transactions, AreAtomicWithAFaultAfterAnyMessage) {
     const bool was_open = InterruptedTxn(seen).play(frames, target, static_cast<InterruptedTxn::Fault>(fault));
     if (!was_open && (stride > 1 || (play + 1) % (3 * InterruptedTxn::targets) == 0)) break;
   }
-  fmt::print("{}\n", testing::PrintToString(seen));
   if (stride > 1) return;
   for (const char* name : {"waited", "known, committed", "known, aborted", "unknown, committed", "unknown, aborted"})
     EXPECT_GT(seen[name], 0) << name;

@@ -37,7 +37,7 @@ void Storm::ambush_a_transaction() {
   cluster_.network().watch([this, phase, has_struck = false](NodeId from, NodeId to, const Bytes& frame) mutable {
     if (has_struck || !carries_phase(frame, phase)) return;
     has_struck = true;
-    if (phase == prepare && random().chance(0.5))
+    if (phase == prepare && !cluster_.network().geography().regions.empty() && random().chance(0.8))
       return cluster_.world().after(400us, [this, from, to] { hide_a_commit(from, to); });
     cluster_.world().after(random().between(0ms, 3ms), [this, from, to] { strike_between(from, to); });
   });
@@ -67,7 +67,8 @@ void Storm::strike_between(NodeId coordinator, NodeId participant) {
 }
 
 // A leader votes, and dies before its followers learn that the prepare is committed. Slow disks
-// then let its successor take writes before it knows of the intent.
+// then let its successor take writes before it knows of the intent. All regions must be equally
+// far apart.
 void Storm::hide_a_commit(NodeId coordinator, NodeId participant) {
   if (is_over_) return;
   note("hidden_commit");
@@ -81,7 +82,7 @@ void Storm::hide_a_commit(NodeId coordinator, NodeId participant) {
       cluster_.network().set_quality(participant, id, {});
     });
   }
-  world.after(6ms, [this, participant] {
+  world.after(cluster_.network().geography().round_trips.begin()->second + 8ms, [this, participant] {
     if (!is_over_ && is_usable(participant)) take_down(participant, any_crash());
   });
 }

@@ -33,6 +33,7 @@ void Storm::change_membership() {
 
 void Storm::add_guest() {
   if (cluster_.nodes().size() >= initial_nodes_ + guests_max) return;
+  if (!cluster_.network().geography().regions.empty()) return;  // it would need a region
   // The recreated keyspace may be ap and get a copy on the guest. Without comparisons, which these
   // runs switch off, that copy could not move away.
   if (options_.extra == Extra::rebirths) return;
