@@ -97,7 +97,7 @@ Result<void> read_keyspace(Table& table, std::uint32_t nodes, Experiment& experi
 
 // How many keys the clients of a workload share, so that they meet.
 std::uint32_t keys_of(load::Workload workload) {
-  return workload == load::Workload::reg || workload == load::Workload::cas ? 40 : 8;
+  return workload == load::Workload::reg || workload == load::Workload::cas || workload == load::Workload::txn ? 40 : 8;
 }
 
 // Says why the keyspace cannot run the workload, and the way out.

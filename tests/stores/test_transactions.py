@@ -13,7 +13,7 @@ import pytest
 from runs import RECIPES, Run, running
 
 SHARDED = 'nodes = 3\nlength = "8s"\n[[keyspace]]\nname = "bank"\npartitions = 4\n'
-KILL = '[[step]]\nat = "1s"\nfor = "3s"\nkill = "leader"\n'
+KILL = '[[step]]\nat = "1s"\nfor = "5s"\nkill = "leader"\n'
 TXN, WALLET = '[[load]]\nworkload = "txn"\n', '[[load]]\nworkload = "wallet"\n'
 
 
@@ -45,7 +45,7 @@ def done_during_faults(directory: Path, accounts: int) -> dict[str, int]:
         elif event["type"] == "ok":
             done[event["f"]] += faults > 0 and began_in_fault[event["process"]]
             if event["f"] == "read":
-                balances = [int(balance) for balance in event["value"].split()]
+                balances = [int(balance) for balance in event["value"][1].split()]
                 assert (len(balances), sum(balances)) == (accounts, 100 * accounts)
     assert len(set(balances)) > 10
     print(done)

@@ -97,6 +97,7 @@ TEST(Sabotage, ABankFailsIfMoneyIsMissingBeforeItsFirstAudit) {
 TEST(Sabotage, HonestWorkloadsPass) {
   std::vector<std::string> loads{"writes = 1"};
   for (const load::Workload workload : load::all_workloads()) {
+    if (workload == load::Workload::txn) continue;  // this store answers at once, so none overlap
     // In this store, a key expires without a new revision, so later reads seem to go back.
     if (workload != load::Workload::session) loads.push_back(fmt::format("workload = \"{}\"", to_string(workload)));
   }
