@@ -268,6 +268,38 @@ TEST(Transactions, StarveNobodyOnTenHotAccounts) {
   }
 }
 
+TEST(Transactions, LeaveNoLockBehindInARollingRestart) {
+  ShardedBank bank;
+  int done = 0;
+  const std::function<void(std::size_t)> go_on = [&](std::size_t i) {
+    bank.clients[i]->submit(bank.transfer(bank.key_in(i % 3, i), bank.key_in((i + 1) % 3, i)),
+                            [&, i](const caller::Completion& completion) {
+                              done += completion.response.outcome == Outcome::done ? 1 : 0;
+                              bank.world.after(1ms, [&, i] { go_on(i); });
+                            });
+  };
+  for (std::size_t i = 0; i < 6; ++i) {
+    bank.client();
+    go_on(i);
+  }
+  for (const NodeId id : bank.cluster.ids()) {
+    bank.world.run_for(300ms);
+    SimNode& node = bank.cluster.node(id);
+    node.executor().post([&] { node.stop_cleanly([] {}); });
+    while (node.is_up()) bank.world.run_until(bank.world.next_event());
+    for (const auto& client : bank.clients) client->node_down(id);
+    MUST(bank.cluster.restart(id));
+    bank.world.run_for(500ms);
+    for (const NodeId other : bank.cluster.ids()) {
+      for (const ReplicaStatus& replica : bank.cluster.status(other).replicas) {
+        if (replica.leader != other) continue;
+        EXPECT_LT(counter(replica, "intent_age_ms"), 400U) << replica.name << " after " << to_string(id);
+      }
+    }
+  }
+  EXPECT_GT(done, 500);
+}
+
 TEST(Transactions, TakeAtMostThreeAndAHalfTimesAsLongAcrossPartitions) {
   ShardedBank bank;
   ASSERT_NE(bank.leader(0), bank.leader(1));

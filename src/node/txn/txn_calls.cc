@@ -9,6 +9,9 @@ namespace rift::node {
 namespace {
 
 constexpr int txn_redirects_max = 2;
+// A finish outlasts a leadership transfer. Otherwise its keys would stay locked until recovery.
+constexpr int finish_repeats_max = 10;
+constexpr Duration finish_again_after = std::chrono::milliseconds(20);
 
 // Router has learned from the refusal which node to ask next.
 bool is_redirect(const Response& response) {
@@ -16,6 +19,11 @@ bool is_redirect(const Response& response) {
   return response.outcome == Outcome::not_done &&
          (code == Code::not_leader || code == Code::no_leader || code == Code::wrong_node || code == Code::not_ready ||
           code == Code::superseded_entry);
+}
+
+bool is_finish(const Request& request) {
+  const auto message = wire::decode_txn_message(request.value);
+  return message && message->phase == wire::TxnPhase::finish;
 }
 
 }  // namespace
@@ -55,8 +63,12 @@ void TxnCalls::route(const std::shared_ptr<Sent>& sent) {
 
 void TxnCalls::deliver() {
   for (auto& [sent, response] : std::exchange(answered_, {})) {
-    if (is_redirect(response) && sent->redirects++ < txn_redirects_max && loop_.now().steady < sent->deadline) {
+    const Time now = loop_.now().steady;
+    const bool may_repeat = is_redirect(response) && now < sent->deadline;
+    if (may_repeat && ++sent->redirects <= txn_redirects_max) {
       route(sent);
+    } else if (may_repeat && sent->redirects <= finish_repeats_max && is_finish(sent->request)) {
+      loop_.call_at(std::min(now + finish_again_after, sent->deadline), [this, again = sent] { route(again); });
     } else {
       --open_;
       sent->done(std::move(response));
