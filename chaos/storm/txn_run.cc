@@ -114,7 +114,8 @@ class TxnRun {
   }
 
   Result<void> come_to_rest() {
-    TRY(await_end_of_transactions(cluster_));
+    // Ten seconds by the slowest clock.
+    TRY(await_end_of_transactions(cluster_, variant_ == TxnVariant::wrong_clock_rates ? 20s : 10s));
     if (!cluster_.wait([this] { return load_.is_idle() && storm_.is_administered(); }, 30s))
       return fail(Code::timeout,
                   "requests are still open; the last refusal of an administrator: " + storm_.last_refusal());
@@ -215,13 +216,13 @@ std::optional<std::vector<ReplicaStatus>> bank_leaders(sim::Cluster& cluster) {
   return leaders;
 }
 
-Result<void> await_end_of_transactions(sim::Cluster& cluster) {
+Result<void> await_end_of_transactions(sim::Cluster& cluster, Duration limit) {
   sim::World& world = cluster.world();
   std::string why = "a partition has no leader";
   for (Time end = world.now() + 30s; world.now() <= end; world.run_for(200ms)) {
     const auto leaders = bank_leaders(cluster);
     if (!leaders) continue;
-    end = std::min(end, world.now() + 10s);
+    end = std::min(end, world.now() + limit);
     const auto busy = std::ranges::find_if(*leaders, [](const ReplicaStatus& leader) {
       return counter(leader, "intents") + counter(leader, "txn_decisions") > 0 || leader.applied < leader.last;
     });

@@ -13,7 +13,7 @@ RunResult run_transactions(const RunOptions& options);
 // The status of each partition's leader in `bank`, or nothing if one has none.
 std::optional<std::vector<ReplicaStatus>> bank_leaders(sim::Cluster& cluster);
 // Runs the world until those leaders hold no intent and no decision. Fails if that takes more than
-// ten seconds from the time at which all exist.
-Result<void> await_end_of_transactions(sim::Cluster& cluster);
+// `limit` from the time at which all exist.
+Result<void> await_end_of_transactions(sim::Cluster& cluster, Duration limit = std::chrono::seconds(10));
 
 }  // namespace rift::chaos::storm

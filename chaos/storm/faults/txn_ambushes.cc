@@ -32,8 +32,15 @@ void Storm::ambush_a_transaction() {
   using enum wire::TxnPhase;
   constexpr wire::TxnPhase phases[] = {prepare, prepare, prepare, decide, decide, decide, finish};
   const wire::TxnPhase phase = phases[random().below(std::size(phases))];
-  // Reads at ALL wait for this node, and so span the ambush.
-  if (random().chance(0.4)) cluster_.node(any_node()).pause(random().between(300ms, 500ms));
+  // Reads at ALL wait for a paused follower, and so span the ambush.
+  for (const NodeId id : phase == decide ? cluster_.ids() : std::vector<NodeId>()) {
+    const auto leads = [&](const ReplicaStatus& replica) {
+      return replica.leader == id && replica.name.starts_with(options_.cp_keyspace);
+    };
+    if (std::ranges::any_of(cluster_.status(id).replicas, leads)) continue;
+    cluster_.node(id).pause(random().between(250ms, 450ms));
+    break;
+  }
   cluster_.network().watch([this, phase, has_struck = false](NodeId from, NodeId to, const Bytes& frame) mutable {
     if (has_struck || !carries_phase(frame, phase)) return;
     has_struck = true;

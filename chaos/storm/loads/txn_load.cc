@@ -97,7 +97,8 @@ void TxnLoad::start(Time end) {
   const Duration gap_max = random().chance(0.7) ? 4ms : 130ms;
   cluster_.world().after(random().between(0ms, gap_max), [this] {
     if (cluster_.world().now() >= end_) return;
-    begin(draw());
+    const Bytes& cell = any_of(cells_);
+    random().chance(0.12) ? surround(cell, any_of(cells_)) : begin(draw());
     start(end_);
   });
 }
@@ -106,11 +107,11 @@ caller::Operation TxnLoad::draw() {
   const Bytes& cell = any_of(cells_);
   const PartitionId partition = topology::place(keyspace_, cell).id;
   const std::uint64_t dice = random().below(100);
-  if (dice < 22) return draw_txn(cells_);
-  if (dice < 27) return draw_txn(cells_in_[partition]);
-  if (dice < 37) return draw_transfer();
-  if (dice < 39) return gets_of(Verb::txn, bank_accounts());
-  if (dice < 62) return weaken({.key = cell});
+  if (dice < 14) return draw_txn(cells_);
+  if (dice < 20) return draw_txn(cells_in_[partition]);
+  if (dice < 32) return draw_transfer();
+  if (dice < 35) return gets_of(Verb::txn, bank_accounts());
+  if (dice < 68) return weaken({.key = cell});
   if (dice < 78) return gets_of(Verb::multi_get, cells_in_[partition]);
   if (dice < 84)
     return weaken(
@@ -235,6 +236,22 @@ void TxnLoad::follow_up(Exchange& exchange, const caller::Completion& completion
     return;
   if (!operation.request_id.empty()) return send(exchange, in_another_order(operation));
   if (completion.op) send(exchange, {.verb = Verb::resolve, .key = operation.key, .about = completion.op});
+}
+
+// A slow multi-get begins before a transaction. If that stalls, a second one passes its effect on
+// to a key of the multi-get.
+void TxnLoad::surround(const Bytes& home, const Bytes& other) {
+  const std::vector<Bytes>& neighbours = cells_in_[topology::place(keyspace_, other).id];
+  if (std::ranges::count(neighbours, home) > 0) return;
+  caller::Operation read = gets_of(Verb::multi_get, neighbours);
+  read.level = Level::all;
+  begin(std::move(read));
+  begin(steps_operation(Verb::txn, {.then_steps = {draw_put(home), draw_put(other)}}));
+  const Bytes& third = neighbours[neighbours[0] == other ? 1 : 0];
+  cluster_.world().after(60ms, [this, home, third, &first = exchanges_.back()] {
+    if (first.done_at == Time::max() && cluster_.world().now() < end_)
+      begin(steps_operation(Verb::txn, {.then_steps = {{.key = home}, draw_put(third)}}));
+  });
 }
 
 // A committed write may still be an intent. Tries to overtake it, and to read past it.

@@ -34,6 +34,7 @@ class TxnLoad {
   void send(Exchange& exchange, caller::Operation copy, Duration delay = {});
   void submit(Exchange& exchange, caller::Operation copy, sim::SimClient& client);
   void follow_up(Exchange& exchange, const caller::Completion& completion);
+  void surround(const Bytes& home, const Bytes& other);
   void chase(const Bytes& cell);
   void read_with_token(const Exchange& exchange, const Results& results);
   Result<void> demand(caller::Operation operation, sim::SimClient& client);
