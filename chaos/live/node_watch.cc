@@ -1,5 +1,6 @@
 #include "chaos/live/node_watch.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "history/record.h"
@@ -8,6 +9,9 @@ namespace rift::chaos::live {
 namespace {
 
 constexpr auto period = std::chrono::milliseconds(100);
+// The status of many Raft groups is large, and frequent polls would starve a small machine.
+constexpr int many_groups = 9;
+constexpr auto slow_period = std::chrono::milliseconds(300);
 constexpr auto look_limit = std::chrono::seconds(1);
 constexpr auto fresh = std::chrono::milliseconds(600);
 
@@ -34,11 +38,13 @@ void NodeWatch::ask(const std::stop_token& stop, NodeId node, const std::string&
   while (!stop.stop_requested()) {
     const auto begun = std::chrono::steady_clock::now();
     auto status = admin.status();
+    const bool is_large =
+        status && std::ranges::count(status->status.replicas, Mode::cp, &ReplicaStatus::mode) >= many_groups;
     if (status) {
       const Lock lock(mutex_);
       heard_[node] = {std::move(status->status), std::chrono::steady_clock::now()};
     }
-    nap(stop, begun + period);
+    nap(stop, begun + (is_large ? slow_period : period));
   }
 }
 
