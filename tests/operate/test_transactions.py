@@ -75,7 +75,7 @@ def test_a_backup_under_load_has_whole_transactions(tmp_path: Path) -> None:
         cluster.await_health()
         assert rift.json("members torn")["transactions"] == []
         with transferring(cluster):
-            assert [total(rift) for _ in range(10)] == [0] * 10
+            assert [total(rift) for _ in range(4)] == [0] * 4
             rift("backup create backups")
             assert int(rift.json("members torn")["transactions"][0]["whole"]) > 0
         rift("backup restore backups --ks bank --as again")

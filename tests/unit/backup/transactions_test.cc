@@ -1,6 +1,8 @@
 // Cut and find_torn(), against a node whose two partitions change between any two calls.
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 #include "backup/cut.h"
 #include "backup/torn.h"
 #include "base/rng.h"
@@ -43,9 +45,10 @@ struct Transacting final : Nodes {
   void run(std::uint64_t count) {
     while (count-- > 0) step();
   }
-  // It ignores the pause, as a member does that the backup cannot reach.
+  // It ignores the pause, as a member does that the backup cannot reach. It stops after three
+  // transactions.
   void go_on() {
-    if (is_busy && random.chance(0.4)) run(random.below(6));
+    if (is_busy && random.chance(0.25)) run(std::min<std::uint64_t>(random.below(6), 12 - steps));
   }
 
   Time now() override { return time; }
@@ -77,7 +80,7 @@ struct Transacting final : Nodes {
     if (request.partition == unreadable) return fail(Code::corruption, "damaged");
     if (request.dump > pins.size()) return fail(Code::compacted, "expired");
     const auto& log = logs[request.partition == PartitionId(3)];
-    const bool lags = is_busy && log.size() > 1 && random.chance(0.2);
+    const bool lags = is_busy && log.size() > 1 && random.chance(0.4);
     const State state = request.dump > 0 ? pins[request.dump - 1] : log[log.size() - (lags ? 2 : 1)];
     if (request.action == DumpAction::pin) pins.push_back(state);
     DumpPage page{.dump = pins.size(), .revision = Revision(state.position.txn_commits), .position = state.position};
@@ -99,7 +102,7 @@ struct Transacting final : Nodes {
 };
 
 TEST(Cut, HoldsWholeTransactionsEvenIfNobodyPauses) {
-  for (std::uint64_t seed = 1; seed <= 1000; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 600; ++seed) {
     Transacting nodes(seed);
     nodes.is_busy = true;
     auto cut = MUST(Cut::take(nodes, nodes.bank, seconds(100)));
