@@ -115,8 +115,10 @@ std::string rows_text(const Story& story, const TableOptions& options) {
       text += wrapped(fmt::format("{}: {}", row_name(row), printable(reason)), table_width, indent) + '\n';
   }
   for (const check::Row& row : story.results.rows) {
-    if (row.measured.isolation.transactions > 0)
-      text += fmt::format("\n{}:\n{}", row_name(row), isolation_text(row.measured.isolation));
+    const check::IsolationReport& txns = row.measured.isolation;
+    if (txns.transactions == 0) continue;
+    text += fmt::format("\n{}:\n  isolation level checked: {}{}\n{}", row_name(row), to_string(txns.promised),
+                        txns.is_demanded ? "" : " (not demanded)", isolation_text(txns));
   }
   return text;
 }

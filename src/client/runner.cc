@@ -1,5 +1,6 @@
 #include "client/runner.h"
 
+#include <algorithm>
 #include <random>
 
 #include <grpcpp/channel.h>
@@ -17,6 +18,35 @@ constexpr Duration connect_retry = std::chrono::milliseconds(50);
 std::uint64_t random_seed() {
   std::random_device device;
   return (static_cast<std::uint64_t>(device()) << 32) | device();
+}
+
+// A duplicate repeats the response to the first write with its request id. Puts its items in the
+// order of this transaction's steps. False if they cannot be the results of these steps.
+bool match_to_steps(const Operands& txn, Results& results) {
+  const std::vector<Step>& steps = results.succeeded ? txn.then_steps : txn.else_steps;
+  const bool only_reads = std::ranges::all_of(steps, [](const Step& step) { return step.verb == Verb::get; });
+  if (results.items.empty() || (!results.succeeded && only_reads)) return true;
+  auto next = results.items.begin();
+  for (const Step& step : steps) {
+    const auto item = std::find_if(next, results.items.end(), [&](const Item& one) { return one.key == step.key; });
+    if (item == results.items.end()) return false;
+    const bool stores = step.verb == Verb::put || step.verb == Verb::increment;
+    if (stores && (!item->found || item->value.empty() != (step.verb == Verb::put))) return false;
+    std::rotate(next++, item, item + 1);
+  }
+  return next == results.items.end();
+}
+
+Client::Callback matching_duplicates(Operands txn, Client::Callback done) {
+  return [txn = std::move(txn), done = std::move(done)](Answer answer) {
+    if (answer.is_done() && answer.receipt.duplicate && !(answer.results && match_to_steps(txn, *answer.results))) {
+      Response refusal =
+          rift::refuse(answer.id, Code::invalid, "this request id was used for another write", "use a new request id");
+      refusal.receipt = answer.receipt;
+      static_cast<Response&>(answer) = std::move(refusal);
+    }
+    done(std::move(answer));
+  };
 }
 
 class Waiter {
@@ -125,6 +155,8 @@ void Runner::end(std::vector<Response> responses) {
 }
 
 void Runner::submit(caller::Operation operation, Client::Callback done) {
+  if (operation.verb == Verb::txn && operation.operands && !operation.request_id.empty())
+    done = matching_duplicates(*operation.operands, std::move(done));
   if (diary_) done = diary_->follow(writer_, operation, std::move(done));
   if (options_.tracing && !operation.tracing) operation.tracing = *options_.tracing;
   if (options_.on_trace) {

@@ -74,10 +74,12 @@ Response Core::refusal_for_lock(RequestId id, const OpenTxn* blocker, Time now) 
   if (blocker == nullptr)
     return refusal(id, Code::overloaded, "other transactions are waiting for the same key of " + options.name, "retry");
   const std::string home = name_in(view, blocker->record.home);
+  const bool is_home = blocker->record.home == options.partition;
   return refusal(id, Code::overloaded,
-                 fmt::format("a transaction has locked the key in {} for {:.1f} s, and waits for the decision of {}",
-                             options.name, to_seconds(now - blocker->seen_at), home),
-                 now < blocker->overdue_at() ? "retry" : home + " may have no quorum; run `rift doctor`");
+                 fmt::format("a transaction has locked the key in {} for {:.1f} s, and waits for {}", options.name,
+                             to_seconds(now - blocker->seen_at),
+                             is_home ? "its coordinator or other partitions" : "the decision of " + home),
+                 is_home || now < blocker->overdue_at() ? "retry" : home + " may have no quorum; run `rift doctor`");
 }
 
 // As in "n1 reaches 2 of 5 voters of bank/0, needs 3, for 14 s".

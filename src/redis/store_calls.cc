@@ -69,6 +69,8 @@ void StoreCalls::on_response(Response response) {
   const bool gives_up = !open.is_in_doubt && open.gives_up && open.gives_up(response);
   if (!gives_up && is_worth_repeating(nature, response) && again + pause_max < open.deadline)
     return call_at(again, [this, waiting = std::move(open)]() mutable { attempt(std::move(waiting)); });
+  if (open.is_in_doubt && response.outcome == Outcome::not_done)
+    response.why = "an earlier attempt may have taken effect; the last one was refused: " + response.why;
   response.outcome = open.is_in_doubt ? Outcome::unknown : Outcome::not_done;
   open.done(std::move(response));
 }

@@ -141,6 +141,9 @@ Txn& Txn::del(std::string_view key) {
 Call<Committed> Txn::async_commit(const WriteOptions& options) const {
   const Draft& built = *draft_;
   if (built.mistake) return Access::refused<Committed>(built.core, *built.mistake);
+  if (built.operands.compares.empty() && built.operands.then_steps.empty())
+    return Access::refused<Committed>(
+        built.core, {.why = "the transaction is empty", .hint = "add a condition or a step before commit()"});
   if (options.ttl != Duration::zero())
     return Access::refused<Committed>(built.core, {.why = "commit() does not accept a TTL",
                                                    .hint = "set the TTL on the transaction's put() or add()"});

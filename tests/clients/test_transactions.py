@@ -58,6 +58,33 @@ def test_a_request_id_holds_in_any_order_of_the_steps(cluster: Cluster) -> None:
         assert (read.value, read.version, read.version.modify_revision) == (b"1", item.version, part.revision)
 
 
+@pytest.mark.parametrize("p, q", [("{e}p", "{j}q"), ("{l}p", "{l}q")], ids=["two partitions", "one partition"])
+def test_a_repeated_request_id_invents_no_values(cluster: Cluster, bank: riftkv.Keyspace, p: str, q: str) -> None:
+    bank.txn().put(p, "1").put(q, "2").add(q, 1).commit(request_id="y")
+    again = bank.txn().put(q, "2").add(q, 1).put(p, "1").commit(request_id="y")
+    told = cluster.rift.json(f"txn --ks bank --request-id y 'then put {q} 2' 'then incr {q} 1' 'then put {p} 1'")
+    expected = [(q, "2"), (q, "3"), (p, "1")]
+    assert [(again.step(i).key.decode(), again.step(i).text) for i in range(3)] == expected
+    assert [(item["key"], item["value"]) for item in told["results"]["items"]] == expected
+    bank.put(p, "1", request_id="plain")
+    for used, keys in (("y", [p]), ("y", [p, q, q]), ("y", [p, q, q + "2"]), ("plain", [p, q])):
+        other = bank.txn()
+        for key in keys:
+            other.put(key, "9")
+        with pytest.raises(riftkv.NotDone, match="used for another write"):
+            other.commit(request_id=used)
+        steps = " ".join(f"'then put {key} 9'" for key in keys)
+        assert "used for another write" in cluster.rift.refused(f"txn --ks bank --request-id {used} {steps}")
+    failing = f"txn --ks bank --request-id z 'if {p} absent' 'then del {q}'"
+    assert [cluster.rift.json(failing)["results"]["succeeded"] for _ in range(2)] == [False, False]
+    assert [item.text for item in bank.multi_get([p, q])] == ["1", "3"]
+
+
+def test_an_empty_transaction_is_called_so(bank: riftkv.Keyspace) -> None:
+    with pytest.raises(riftkv.NotDone, match="the transaction is empty"):
+        bank.txn().commit()
+
+
 @pytest.mark.parametrize("sequence", [1, 2**62 + 1], ids=["as in C++", "as in Python"])
 def test_resolve_asks_the_partition_of_the_first_key(cluster: Cluster, sequence: int) -> None:
     keys = spread(f"resolve{sequence}")[::-1]

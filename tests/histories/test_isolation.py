@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 import random
 import re
+import subprocess
 from pathlib import Path
 from typing import Any
 
 import jsonschema
 import pytest
-from checker import TOP, check, keyspaces, save
+from checker import RIFT, TOP, check, keyspaces, save
 from random_histories import Event
 from random_transactions import LEVELS, draw_transactions
 
@@ -35,6 +36,19 @@ def test_the_manual_shows_the_real_output(tmp_path: Path) -> None:
     page = (TOP / "docs/reference/isolation.md").read_text()
     (tmp_path / "history").write_text(re.findall(r"```json\n(.*?)```", page, re.S)[0])
     assert re.findall(r"```text\n(.*?)```", page, re.S)[0] in check(tmp_path / "history").stdout
+
+
+def test_a_last_line_that_is_cut_off_is_named(tmp_path: Path) -> None:
+    path = save(tmp_path / "history", [APPEND, READ])
+    assert "cut off" not in check(path).stderr
+    path.write_text(path.read_text()[:-9])
+    told = check(path, "-o", "json")
+    assert "line 2 is cut off" in told.stderr and json.loads(told.stdout)["operations"] == "1"
+
+
+def test_an_experiment_names_the_level_that_it_checked(tmp_path: Path) -> None:
+    told = subprocess.check_output([RIFT, "chaos", "run", "transactions", "--on", "sim"], cwd=tmp_path, text=True)
+    assert "isolation level checked: strict-serializable\n" in told
 
 
 APPEND, READ = done([["append", "x", 1]]), done([["r", "x", [1]]])

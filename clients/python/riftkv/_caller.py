@@ -94,6 +94,7 @@ class _Attempts:
         self._unable: set[str] = set()
         self._doubt: kv.Reply | None = None  # the last answer that left the outcome open
         self._refusal: kv.Reply | None = None
+        self._was_last_refused = False
 
     async def run(self, until: float) -> kv.Reply:
         if self._route.is_confined and not self._route.near:
@@ -169,6 +170,7 @@ class _Attempts:
             self._doubt = reply
         elif reply.code != "unreachable" or self._refusal is None or self._refusal.code == "unreachable":
             self._refusal = reply  # an answer of a node says more than a closed port
+        self._was_last_refused = reply is self._refusal
         if not may_pass(reply) or (self._doubt and not self._is_repeatable):
             return self._verdict(reply)
         if (reply.code in ELSEWHERE and not self._insists) or (reply.code == "unreachable" and self._unable):
@@ -187,9 +189,11 @@ class _Attempts:
             return reply
         if self._doubt is None and not self._open:
             return self._refusal or otherwise
-        reply = self._doubt or refusal("timeout", "an earlier attempt got no response", kv.OUTCOME_UNKNOWN)
+        reply = self._doubt or refusal("timeout", "an attempt got no response", kv.OUTCOME_UNKNOWN)
         if self._refusal:
-            reply.why += f"; last refusal: {self._refusal.code}: {self._refusal.why}"
+            order = ("an earlier attempt", "the last one") if self._was_last_refused else ("an attempt", "another")
+            reply.why = (f"{order[0]} may have taken effect ({reply.why}); {order[1]} was refused: "
+                         f"{self._refusal.code}: {self._refusal.why}")
         return reply
 
 

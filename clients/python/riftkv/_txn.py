@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 OPERATIONS_MAX = 128
 BYTES_MAX = 2**20
 STEP_OVERHEAD_BYTES = 64  # as nodes count them
+REUSED_ID = "this request id was used for another write"
 
 
 class Fence(Protocol):
@@ -91,12 +92,33 @@ class Builder:
 
 def operation_of(draft: kv.TxnOperation) -> kv.Operation:
     """If there is room, the transaction reads the compared keys when a condition fails."""
+    if not draft.compares and not draft.then_steps:
+        raise NotDone("invalid", "the transaction is empty", "add a condition or a step before commit()")
     keys = [compare.key for compare in draft.compares]
-    operation = kv.Operation(key=next(iter(keys + [step.key for step in draft.then_steps]), b""), txn=draft)
+    operation = kv.Operation(key=keys[0] if keys else draft.then_steps[0].key, txn=draft)
     count = 2 * len(keys) + len(draft.then_steps)
     if count <= OPERATIONS_MAX and draft.ByteSize() + sum(map(len, keys)) + count * STEP_OVERHEAD_BYTES <= BYTES_MAX:
         operation.txn.else_steps.extend(kv.Step(key=key, get=kv.GetOperation()) for key in keys)
     return operation
+
+
+def _fits(step: kv.Step, item: kv.Item) -> bool:
+    if step.HasField("put") or step.HasField("increment"):
+        return item.key == step.key and item.found and bool(item.value) == step.HasField("increment")
+    return item.key == step.key
+
+
+def _items_of(txn: kv.TxnOperation, reply: kv.Reply) -> list[kv.Item]:
+    """A duplicate repeats the response to the first write with its request id, in that write's order."""
+    items = list(reply.results.items)
+    if not reply.receipt.duplicate or not items:
+        return items
+    steps = txn.then_steps
+    places = sorted(range(len(steps)), key=lambda place: steps[place].key)
+    placed = dict(zip(places, sorted(items, key=lambda item: item.key)))
+    if len(items) != len(steps) or not all(_fits(steps[place], item) for place, item in placed.items()):
+        raise NotDone("invalid", REUSED_ID)
+    return [placed[place] for place in range(len(steps))]
 
 
 def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
@@ -106,14 +128,17 @@ def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
     read_too_much = reply.code == "too_large" and reply.receipt.index > 0 and not reads
     if reply.outcome != kv.OUTCOME_DONE and not read_too_much:
         raise failure_of(reply)
+    if reply.receipt.duplicate and not read_too_much and not reply.HasField("results"):
+        raise NotDone("invalid", REUSED_ID)
     receipt = Receipt._of(reply.receipt)
     if not reply.results.succeeded:
         failure = ConditionFailed("condition_failed", "the condition did not hold")
         failure.current = [Item._of(item.key, item, receipt) for item in reply.results.items]
         raise failure
+    items = _items_of(txn, reply)
     # A put is answered without its value. A delete says whether the key had one.
-    for step, item in zip(txn.then_steps, reply.results.items):
+    for step, item in zip(txn.then_steps, items):
         item.found = item.found and not step.HasField("delete")
         item.value = step.put.value if step.HasField("put") else item.value
     parts = tuple(Part(part.partition, part.revision) for part in reply.results.parts)
-    return Committed(tuple(Item._of(item.key, item, receipt) for item in reply.results.items), receipt, parts)
+    return Committed(tuple(Item._of(item.key, item, receipt) for item in items), receipt, parts)

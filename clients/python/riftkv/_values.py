@@ -194,7 +194,7 @@ class Deleted:
 class Part:
     """One partition of a two-phase commit."""
 
-    partition: int
+    partition: int  #: its id in the cluster, not the number in a name such as bank/0
     #: 0 if nothing was written there, or if the response does not tell, as after a retry. The version
     #: of a written item then has revision 0 too, and meets no condition: read the key.
     revision: int

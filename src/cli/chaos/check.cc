@@ -52,6 +52,7 @@ Result<History> read(const std::string& path, history::ReaderOptions options, st
     const auto added = reader.add(line->text);
     const bool is_cut_off = line->end.empty() && file.lines() > 1 && !json::accept(line->text);
     if (!added && !is_cut_off) return rift::fail(added.error().code, file.name() + ": " + added.error().detail);
+    if (!added) tell("warning: {}: line {} is cut off, and was left out\n", file.name(), file.lines());
     ++lines;
   }
   return reader.take();

@@ -81,13 +81,14 @@ void print_trace(const Response& response) {
 }
 
 // Reads each partition of a cp keyspace once, so that the next request goes to its leader. Only the
-// leader knows the steps of the replicas.
-void learn_leaders(Client& client, const std::string& name) {
+// leader knows the steps of the replicas. A read at ONE names the leader, and waits for no quorum.
+void learn_leaders(Client& client, const std::string& name, Duration limit) {
   const auto catalog = client.catalog();
   const topology::Keyspace* keyspace = catalog->find(name);
   if (keyspace == nullptr || keyspace->mode != Mode::cp) return;
   for (const topology::Partition& partition : keyspace->partitions) {
-    caller::Operation scan{.keyspace = name, .verb = Verb::scan, .level = Level::majority};
+    caller::Operation scan{.keyspace = name, .verb = Verb::scan, .level = Level::one};
+    scan.deadline = limit;
     scan.partition = partition.id;
     scan.operands = Operands{.keys_max = 1, .keys_only = true};
     if (!client.execute(std::move(scan)).is_done()) return;
@@ -167,7 +168,7 @@ Result<std::unique_ptr<Client>> connect(const Target& target) {
     if (*is_shown) print_trace(trace);
   };
   auto client = TRY(Client::connect(std::move(options)));
-  if (target.via.empty()) learn_leaders(*client, target.keyspace_option->as<std::string>());
+  if (target.via.empty()) learn_leaders(*client, target.keyspace_option->as<std::string>(), deadline / 4);
   *is_shown = true;
   return client;
 }

@@ -6,12 +6,14 @@
 #include <CLI/CLI.hpp>
 
 #include "cli/commands.h"
+#include "cli/common/empty_word.h"
 #include "cli/common/target.h"
 #include "cli/common/text_options.h"
 #include "cli/common/wait_line.h"
 #include "cli/data/data_command.h"
 #include "cli/data/data_hints.h"
 #include "cli/data/txn_text.h"
+#include "kv/steps.h"
 
 namespace rift::cli {
 namespace {
@@ -20,6 +22,7 @@ struct TxnOptions {
   Target target;
   std::string keyspace;
   std::string level;
+  std::string request_id;
   TextOptions file;
   std::vector<std::string> lines;
   bool checks = false;
@@ -59,6 +62,19 @@ std::string telling_key(const TxnRequest& request) {
   return (written == steps.end() ? steps.front() : *written).key.to_string();
 }
 
+Answer send_txn(Client& client, const TxnOptions& options, const TxnRequest& request, Level level) {
+  caller::Operation operation{
+      .keyspace = options.keyspace, .verb = Verb::txn, .level = level, .request_id = options.request_id};
+  operation.operands =
+      Operands{.compares = request.compares, .then_steps = request.then_steps, .else_steps = request.else_steps};
+  operation.key = first_key(*operation.operands);
+  Answer answer = client.execute(std::move(operation));
+  answer.results.ensure();
+  if (answer.outcome == Outcome::unknown && !options.request_id.empty())
+    answer.hint = "repeat the command within two minutes: the transaction is applied only once";
+  return answer;
+}
+
 Exit txn(const Context& context, const TxnOptions& options) {
   std::size_t lines = 0;
   const auto request = [&]() -> Result<TxnRequest> {
@@ -74,8 +90,8 @@ Exit txn(const Context& context, const TxnOptions& options) {
   const auto start = std::chrono::steady_clock::now();
   const auto client = connect(options.target, context.format);
   if (!client) return show_connect_error(context, options.target, client.error());
-  Answer answer = wait_for(context.format, options.keyspace,
-                           [&] { return (*client)->txn(options.keyspace, *request, {.level = *level}); });
+  Answer answer =
+      wait_for(context.format, options.keyspace, [&] { return send_txn(**client, options, *request, *level); });
   answer.hint = hint_for(options.target, {options.keyspace, telling_key(*request)}, answer);
   if (answer.is_done() && answer.results) complete(*request, context.format, *answer.results);
   const Show show{.format = context.format, .verb = "txn", .took = std::chrono::steady_clock::now() - start};
@@ -103,6 +119,10 @@ void add_txn(CLI::App& app, Context& context) {
   command->add_option("--ks", options->keyspace, "Keyspace")->required();
   command->add_option("statements", options->lines, "Statements (default: from standard input)");
   command->add_flag("--check", options->checks, "Exit with 2, not 0, if a condition is false; 'else' steps still run");
+  refuse_empty(command->add_option("--request-id", options->request_id,
+                                   "Idempotency key: retries with the same id and the same keys, also in conditions, "
+                                   "run only once. The id is remembered for at least two minutes"),
+               "that every call runs");
   add_text_options(*command, options->file, "Read the statements from this file; - is standard input");
   add_level_option(*command, options->level)
       ->description("Consistency level: one, majority (or quorum) or all (default: the keyspace's)");

@@ -31,8 +31,8 @@ void Coordinator::pass_on(Refusal refusal) {
   if (is_of_window) return answer(std::move(response));
   const bool is_silent = response.outcome != Outcome::not_done;
   refuse(code_for_client(response.code),
-         fmt::format("the transaction was aborted because of {}: {}", txn_.parts()[refusal.part].name,
-                     is_silent ? "it did not vote in time" : response.why),
+         fmt::format("this attempt was aborted, because its coordinator could not get the agreement of {}: {}",
+                     txn_.parts()[refusal.part].name, is_silent ? "no vote arrived in time" : response.why),
          is_silent ? "retry" : response.hint);
 }
 

@@ -70,7 +70,8 @@ TEST_F(RedisOnCp, ARefusalAfterAnAttemptInDoubtIsUnknown) {
   intercept = [&](const Request& request) {
     return refuse(request.id, txns() == 1 ? Code::timeout : Code::no_leader, "no majority");
   };
-  EXPECT_THAT(ask(a, "set k v", command_budget), StartsWith("-UNKNOWN"));
+  EXPECT_THAT(ask(a, "set k v", command_budget),
+              testing::MatchesRegex("-UNKNOWN.* an earlier attempt .* the last one was refused: no majority"));
   EXPECT_THAT(ask(a, "set k v", command_budget), StartsWith("-REFUSED"));
   intercept = [&](const Request& request) { return refuse(request.id, Code::timeout, "no answer"); };
   EXPECT_THAT(ask(a, "incr n", command_budget), StartsWith("-REFUSED")) << "only its read was sent";
