@@ -131,7 +131,8 @@ Response Core::refuse_damaged(RequestId request) const {
 // become complete by fetching from it.
 //
 // Damage may hide any write. So it holds the horizon where it is, and no move relies on this copy.
-// An owner that is behind can still reach the horizon, by fetching from all others.
+// An owner that is behind can still reach the horizon, by fetching from all others, unless it
+// lacks a record that they cannot read (answer_pull).
 wire::Standing Core::standing() const {
   wire::Standing standing = horizon.standing();
   standing.catching_up = catching_up();

@@ -1,6 +1,7 @@
 #include "ap/repair/anti_entropy.h"
 
 #include <algorithm>
+#include <bitset>
 
 #include "base/node_list.h"
 
@@ -23,6 +24,31 @@ std::optional<Pull::Leaves> differing_leaves(const Core& core, const wire::SumsR
     leaves[leaf] = differs && (reply.leaves[i] != 0 || core.horizon.is_behind());
   }
   return leaves;
+}
+
+// A recount leaves unreadable records out, so equal sums do not prove that the asker has them. If
+// it is behind, their leaves are made to differ, and answer_pull() decides.
+void describe_sums(const Core& core, const wire::SumsQuery& query, wire::SumsReply& reply) {
+  const Sums& sums = core.records.sums();
+  const Damage::Marks& marks = core.records.damage().marks();
+  Pull::Leaves unsure_leaves;
+  std::bitset<Sums::fan_out> unsure_branches;
+  if (query.standing.complete < core.horizon.known()) {
+    for (const auto& [key, record] : marks) {
+      const std::size_t leaf = Sums::leaf_of(xxh3_64(key));
+      unsure_leaves.set(leaf);
+      unsure_branches.set(leaf / Sums::fan_out);
+    }
+  } else if (!marks.empty()) {
+    reply.standing.sealed = {};  // the asker may be behind when this arrives
+  }
+  reply.root = unsure_branches.any() ? ~sums.root().sum : sums.root().sum;
+  for (std::uint32_t branch = 0; branch < std::min(query.branches.size(), Sums::fan_out); ++branch) {
+    if (query.branches[branch] == sums.branch(branch) && !unsure_branches[branch]) continue;
+    reply.branches.push_back(branch);
+    for (std::size_t leaf = branch * Sums::fan_out; leaf < (branch + 1) * Sums::fan_out; ++leaf)
+      reply.leaves.push_back(unsure_leaves[leaf] ? ~sums.leaf(leaf).sum : sums.leaf(leaf).sum);
+  }
 }
 
 }  // namespace
@@ -100,15 +126,10 @@ void AntiEntropy::on_query(NodeId from, const wire::SumsQuery& query, Turn& turn
   wire::SumsReply reply{.token = query.token,
                         .standing = core_.standing(),
                         .has_sums = core_.placement.owner() && sums.is_known(),
-                        .has_hints = hints_.has_hints(from),
-                        .root = sums.root().sum};
+                        .has_hints = hints_.has_hints(from)};
   reply.standing.keeps_writes = keeps_writes;
   if (keeps_writes) reply.standing.promised = {};
-  for (std::uint32_t branch = 0; branch < std::min(query.branches.size(), Sums::fan_out); ++branch) {
-    if (query.branches[branch] == sums.branch(branch)) continue;
-    reply.branches.push_back(branch);
-    for (std::size_t i = 0; i < Sums::fan_out; ++i) reply.leaves.push_back(sums.leaf(branch * Sums::fan_out + i).sum);
-  }
+  describe_sums(core_, query, reply);
   core_.send_for_repair(from, reply, turn);
 }
 
@@ -140,8 +161,10 @@ void AntiEntropy::on_root(NodeId from, const wire::SumsReply& reply, std::size_t
   } else if (reply.has_hints && !needs_data() && ++peer.postponed <= postponed_max) {
     hasten(core_.options.timers.delivery_stall, turn);
   } else if (!session_ || session_->peer != from) {
-    // A joining owner has nothing to give before it is filled.
-    const bool is_empty = core_.placement.joins(from) && !reply.standing.is_filled;
+    // A joining owner has nothing to give before it is filled. But if all copies are behind, each
+    // must fetch from all others, and none can fill it until then.
+    const bool is_stranded = core_.horizon.is_behind() && !core_.placement.joins(core_.self());
+    const bool is_empty = core_.placement.joins(from) && !reply.standing.is_filled && !is_stranded;
     peer.differs = !is_empty && (needs_data() || turn.now().steady >= peer.rests_until);
   }
   begin_session(turn);

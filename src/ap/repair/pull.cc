@@ -18,6 +18,8 @@ constexpr std::size_t copy_overhead_bytes = 64;
 // Bounds the erased rows that one scan may have to step over.
 constexpr std::size_t page_leaves_max = 64;
 constexpr std::size_t page_keys_min = 16;
+// In Pull::held, with the time zero: the asker has a record of the key, but cannot read it.
+constexpr std::uint64_t unreadable_fingerprint = 0;
 
 // The token keeps clients from choosing two keys with one name.
 std::uint64_t name_of(ByteView key, std::uint64_t token) {
@@ -71,10 +73,13 @@ Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& 
   wire::PullReply reply{.token = pull.token, .next = page.end};
   std::size_t bytes = 0;
   bool has_damage = core.records.damage().has_gap_in({pull.first, pull.last});
+  bool withholds = false;
   for (const env::KeyValue& row : page.rows) {
     const Slot slot = TRY(core.records.read(turn, row));
     const auto known = theirs->extract(name_of(slot.key(), pull.token));
     has_damage = has_damage || slot.is_unreadable;
+    const bool is_shared = known && known.mapped().fingerprint == unreadable_fingerprint && !core.placement.joins(from);
+    withholds = withholds || (slot.is_unreadable && !is_shared);
     if (!slot.held) continue;
     if (known && !adds_to(slot, known.mapped())) continue;
     bytes += row.key.size() + row.value.size();
@@ -88,6 +93,8 @@ Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& 
   reply.standing = core.standing();  // after the reads, which may have found damage
   // Only damage in this range counts: Mender asks about a gap.
   reply.standing.catching_up = core.catching_up() || has_damage;
+  // A copy that became complete without the record would take its contents for deleted.
+  if (withholds) reply.standing.sealed = {};
   core.send_for_repair(from, reply, turn);
   return {};
 }
@@ -124,10 +131,9 @@ Result<bool> Pull::ask(Turn& turn) {
   for (const env::KeyValue& row : page.rows) {
     bytes_read_ += row.key.size() + row.value.size();
     const Slot slot = TRY(core_.records.read(turn, row));
-    if (!slot.held) continue;
     put_u64(held, name_of(slot.key(), call_id_));
-    put_u64(held, slot.held->stamp.hlc.bits());
-    put_u64(held, fingerprint_of(xxh3_64(slot.key()), *slot.held));
+    put_u64(held, slot.stamp().hlc.bits());
+    put_u64(held, slot.held ? fingerprint_of(xxh3_64(slot.key()), *slot.held) : unreadable_fingerprint);
     held_.push_back({.disk_key = row.key, .key = Bytes(slot.key())});
   }
   sent_at_ = turn.now().steady;

@@ -196,6 +196,51 @@ TEST(ApUnreadable, AMoveWaitsForTheRecord) {
   EXPECT_EQ(c.must(4, get("k")).value, Bytes("precious"));
 }
 
+// The fallback's write brings the new owner a state without the old element.
+TEST(ApUnreadable, ANewOwnerDoesNotTakeItsElementsForRemoved) {
+  for (const bool is_recounted : {false, true}) {
+    Cluster c(Merge::set, 5);
+    c.must(1, to_set(Verb::add, {"milk"}), Level::all);
+    c.run_for(purge_time);
+    c.reject({1, 2, 3});
+    if (is_recounted) c.run_for(2 * quick_tuning.scrub_every);
+    c.begin_move({4});
+    c.run_for(purge_time);
+    c.must(5, to_set(Verb::add, {"tea"}), Level::any);
+    c.run_for(purge_time);
+    c.correct_the_decoder();
+    c.finish_move();
+    EXPECT_EQ(c.values(4), (std::vector<std::string>{"milk", "tea"})) << is_recounted;
+  }
+}
+
+TEST(ApUnreadable, AnOwnerThatHasLostTheRecordWaitsForItOrForADelete) {
+  for (const bool deletes : {false, true}) {
+    Cluster c;
+    c.must(1, put("k", "precious"), Level::all);
+    c.run_for(purge_time);
+    c.reject({1, 2});
+    c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), std::nullopt);
+    c.run_for(2 * quick_tuning.scrub_every);
+    EXPECT_EQ(c.ap(3).status().role, ReplicaRole::catching_up);
+    if (deletes) c.must(1, del("k"));
+    deletes ? c.restart_all() : c.correct_the_decoder();
+    EXPECT_EQ(c.must(3, get("k"), Level::all).value, Bytes(deletes ? "" : "precious"));
+  }
+}
+
+TEST(ApUnreadable, OwnersThatAllRejectARecordStillCatchUp) {
+  Cluster c;
+  for (int i = 0; i <= 3; ++i) c.must(1, put(key(i), "v"), Level::all);
+  c.run_for(purge_time);
+  c.reject({1, 2, 3}, key(0));
+  c.run_for(quick_tuning.scrub_every);
+  for (int i = 1; i <= 3; ++i) c.drop_block(static_cast<std::uint32_t>(i), key(i));
+  c.restart_all();
+  EXPECT_EQ(c.total("unreadable"), 3U);
+  EXPECT_EQ(c.must(1, get(key(1)), Level::all).value, Bytes("v"));
+}
+
 TEST(ApUnreadable, MoreRecordsThanMarksAreAllRepaired) {
   Cluster c;
   c.fill(1, Damage::marks_max + 20, 1);
@@ -229,6 +274,25 @@ TEST(ApGaps, InDifferentPlacesAreFilledAndClosed) {
   c.restart_all();
   EXPECT_EQ(c.total("gaps"), 0U);
   EXPECT_EQ(c.total("keys"), 9U);
+}
+
+// The new owner catches up first and purges a tombstone, so its sums differ from the others'.
+TEST(ApGaps, OwnersThatAreAllBehindCatchUpDuringAMove) {
+  Cluster c(Merge::lww, 4);
+  c.must(1, put("k", "v"), Level::all);
+  c.must(1, del(key(1)), Level::all);
+  const auto tombstone = MUST(c.at(1).store().get(env::Table::state_ap, c.disk_key(key(1))));
+  c.run_for(purge_time);
+  for (int i = 1; i <= 3; ++i) c.drop_block(static_cast<std::uint32_t>(i), key(i));
+  c.at(1).store().poke(env::Table::state_ap, c.disk_key(key(1)), tombstone);
+  c.set_filter([](NodeId from, const Outgoing& message) { return from == NodeId(4) && is<wire::SumsReply>(message); });
+  c.begin_move({1, 2, 4});
+  c.restart_all();
+  ASSERT_EQ(c.ap(1).status().role, ReplicaRole::catching_up);
+  ASSERT_EQ(c.total("tombstones"), 3U);
+  c.set_filter({});
+  c.finish_move();
+  EXPECT_EQ(c.must(4, get("k"), Level::all).value, Bytes("v"));
 }
 
 TEST(ApGaps, OnAllOwnersAreAnErrorUntilTheyAreAccepted) {
