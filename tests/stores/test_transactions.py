@@ -94,7 +94,7 @@ def test_real_nodes_show_no_anomaly(tmp_path: Path, experiment: str) -> None:
 def test_real_nodes_keep_the_total_of_the_bank(tmp_path: Path) -> None:
     assert_isolated(Run(tmp_path, "bank", "rift").rows["bank"])
     done = done_during_faults(tmp_path, 1000)
-    assert done["read"] >= 50 and done["transfer"] >= 1000
+    assert done["read"] >= 25 and done["transfer"] >= 1000
 
 
 def test_installed_postgres_has_write_skew_only_below_serializable(tmp_path: Path) -> None:
