@@ -39,11 +39,9 @@ bool match_to_steps(const Operands& txn, Results& results) {
 
 Client::Callback matching_duplicates(Operands txn, Client::Callback done) {
   return [txn = std::move(txn), done = std::move(done)](Answer answer) {
-    if (answer.is_done() && answer.receipt.duplicate && !(answer.results && match_to_steps(txn, *answer.results))) {
-      Response refusal =
-          rift::refuse(answer.id, Code::invalid, "this request id was used for another write", "use a new request id");
-      refusal.receipt = answer.receipt;
-      static_cast<Response&>(answer) = std::move(refusal);
+    if (answer.is_done() && answer.receipt.duplicate && answer.results && !match_to_steps(txn, *answer.results)) {
+      answer.results->items.clear();
+      answer.why = "a write with this request id was already applied, and had other steps; its results are omitted";
     }
     done(std::move(answer));
   };

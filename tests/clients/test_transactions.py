@@ -66,15 +66,16 @@ def test_a_repeated_request_id_invents_no_values(cluster: Cluster, bank: riftkv.
     expected = [(q, "2"), (q, "3"), (p, "1")]
     assert [(again.step(i).key.decode(), again.step(i).text) for i in range(3)] == expected
     assert [(item["key"], item["value"]) for item in told["results"]["items"]] == expected
-    bank.put(p, "1", request_id="plain")
-    for used, keys in (("y", [p]), ("y", [p, q, q]), ("y", [p, q, q + "2"]), ("plain", [p, q])):
+    for keys in ([p], [p, q, q], [p, q, q + "2"]):
         other = bank.txn()
         for key in keys:
             other.put(key, "9")
-        with pytest.raises(riftkv.NotDone, match="used for another write"):
-            other.commit(request_id=used)
+        first = other.commit(request_id="y")
+        assert first.receipt.duplicate
+        with pytest.raises(riftkv.NoValue):
+            first.step(0)
         steps = " ".join(f"'then put {key} 9'" for key in keys)
-        assert "used for another write" in cluster.rift.refused(f"txn --ks bank --request-id {used} {steps}")
+        assert not cluster.rift.json(f"txn --ks bank --request-id y {steps}")["results"].get("items")
     failing = f"txn --ks bank --request-id z 'if {p} absent' 'then del {q}'"
     assert [cluster.rift.json(failing)["results"]["succeeded"] for _ in range(2)] == [False, False]
     assert [item.text for item in bank.multi_get([p, q])] == ["1", "3"]

@@ -14,7 +14,6 @@ if TYPE_CHECKING:
 OPERATIONS_MAX = 128
 BYTES_MAX = 2**20
 STEP_OVERHEAD_BYTES = 64  # as nodes count them
-REUSED_ID = "this request id was used for another write"
 
 
 class Fence(Protocol):
@@ -117,7 +116,7 @@ def _items_of(txn: kv.TxnOperation, reply: kv.Reply) -> list[kv.Item]:
     places = sorted(range(len(steps)), key=lambda place: steps[place].key)
     placed = dict(zip(places, sorted(items, key=lambda item: item.key)))
     if len(items) != len(steps) or not all(_fits(steps[place], item) for place, item in placed.items()):
-        raise NotDone("invalid", REUSED_ID)
+        return []
     return [placed[place] for place in range(len(steps))]
 
 
@@ -128,8 +127,6 @@ def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
     read_too_much = reply.code == "too_large" and reply.receipt.index > 0 and not reads
     if reply.outcome != kv.OUTCOME_DONE and not read_too_much:
         raise failure_of(reply)
-    if reply.receipt.duplicate and not read_too_much and not reply.HasField("results"):
-        raise NotDone("invalid", REUSED_ID)
     receipt = Receipt._of(reply.receipt)
     if not reply.results.succeeded:
         failure = ConditionFailed("condition_failed", "the condition did not hold")

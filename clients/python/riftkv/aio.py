@@ -35,7 +35,7 @@ from riftkv._errors import Failure, NotDone, Unknown
 from riftkv._load import load
 from riftkv._lock import Lock
 from riftkv._nodes import Nodes, check_endpoint
-from riftkv._txn import REUSED_ID, Builder, committed, operation_of, unchanged
+from riftkv._txn import Builder, committed, operation_of, unchanged
 from riftkv._values import Committed, Data, Deleted, Item, Level, Range, Receipt, Retry, Version, Written, to_bytes, to_ms
 from riftkv._watch import Watch
 from riftkv.v1 import kv_pb2 as kv
@@ -119,7 +119,7 @@ def _written(reply: kv.Reply, receipt: Receipt) -> Written:
 
 def _sum(reply: kv.Reply, _: Receipt) -> int:
     if not reply.value:
-        raise NotDone("invalid", REUSED_ID)
+        raise NotDone("invalid", "this request id was used for another write")
     return int(reply.value)
 
 
