@@ -90,6 +90,7 @@ def test_a_random_mix_is_equal_across_cp_partitions(cluster: Cluster, pair: Pair
     found = Findings()
     for seed in range(int(os.environ.get("RIFT_REDIS_SEEDS", 8)) // 2):
         pair.run([step for step in random_steps(seed, 500, True) if step.name != "EVAL"], 15, 2 + seed % 2, found)
+    cluster.rift("keyspace drop mirror-wide --yes")  # other tests use its database number
     check(found, "cp")
 
 
