@@ -6,6 +6,19 @@
 #include "cp/write/proposals.h"
 
 namespace rift::cp {
+namespace {
+
+// The coordinator may have died while its prepare was waiting. It gives up at the deadline anyway,
+// so the intent needs only the time for a decision beyond that.
+void shorten_patience(Request& prepare, Duration left) {
+  auto message = wire::decode_txn_message(prepare.value);
+  const Duration needed = left + std::chrono::seconds(1);
+  if (!message || message->patience <= needed) return;
+  message->patience = needed;
+  prepare.value = wire::encode(*message);
+}
+
+}  // namespace
 
 std::vector<Request> LockQueue::pass(std::vector<Request> writes, Turn& turn) {
   const bool wakes = is_due();
@@ -39,6 +52,7 @@ void LockQueue::examine(Waiter waiter, std::vector<Request>& free, Turn& turn) {
   if (core_.applier.txns().blocker(access) != nullptr || proposed_locks_.conflict(access) ||
       (waiter.prepares && (wanted_.conflict(access) || core_.read_claims.conflict(access))))
     return keep_or_refuse(std::move(waiter), turn);
+  if (waiter.prepares && waiter.may_wait) shorten_patience(waiter.request, waiter.deadline - turn.now().steady);
   free.push_back(std::move(waiter.request));
   if (!waiter.prepares) return;
   proposed_locks_.add(access, {.id = *waiter.prepares});

@@ -18,8 +18,8 @@ Request request_of(const wire::TxnMessage& message) {
   request.value = wire::encode(message);
   return request;
 }
-Request prepare(std::uint64_t id, std::vector<Step> steps, bool waits = false) {
-  Request request = request_of({.id = {1, id}, .home = there, .patience = 1s, .waits = waits});
+Request prepare(std::uint64_t id, std::vector<Step> steps, bool waits = false, Duration patience = 1s) {
+  Request request = request_of({.id = {1, id}, .home = there, .patience = patience, .waits = waits});
   request.operands.emplace().then_steps = std::move(steps);
   return request;
 }
@@ -148,6 +148,17 @@ TEST_F(LockedKey, RequestsGiveUpAndNameTheHomePartition) {
   }
   EXPECT_EQ(read(leader, "k", Level::one), "<absent>");
   EXPECT_EQ(write(kit::put("l", "1")).code, Code::ok);
+}
+
+TEST_F(LockedKey, TheTimeInTheQueueCountsTowardsThePatience) {
+  write(prepare(1, {add_one}, true, 8s));
+  Request second = prepare(2, {add_one}, true, 8s);
+  second.budget = 8s;
+  const auto ids = submit(leader, std::vector{second});
+  run_for(7500ms);
+  write(drop(1));
+  ASSERT_EQ(reply_to(ids[0]).code, Code::ok);
+  EXPECT_LT(replica(leader).txns().intent({1, 2})->record.patience, 2s);
 }
 
 TEST_F(LockedKey, AFullDiskRefusesAPrepareButNotItsCommit) {
