@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 from runs import RECIPES, Run, running
 
-SHARDED = 'nodes = 3\nlength = "8s"\n[[keyspace]]\nname = "bank"\npartitions = 4\n'
-KILL = '[[step]]\nat = "1s"\nfor = "5s"\nkill = "leader"\n'
+SHARDED = 'nodes = 3\nlength = "10s"\n[[keyspace]]\nname = "bank"\npartitions = 4\n'
+KILL = '[[step]]\nat = "1s"\nfor = "8s"\nkill = "leader"\n'
 TXN, WALLET = '[[load]]\nworkload = "txn"\n', '[[load]]\nworkload = "wallet"\n'
 
 
@@ -53,7 +53,9 @@ def done_during_faults(directory: Path, accounts: int) -> dict[str, int]:
 
 
 def test_simulated_lists_and_accounts_survive_a_kill(tmp_path: Path) -> None:
-    run = Run(tmp_path, written(tmp_path, f"{SHARDED}{TXN}{WALLET}accounts = 50\n{KILL}"), "rift", 1, "--on", "sim")
+    # Each audit locks all accounts. At the default rate, the backlog after the kill outlasts the fault.
+    wallet = f"{WALLET}accounts = 50\nrate = 8\nwrites = 0.9\n"
+    run = Run(tmp_path, written(tmp_path, f"{SHARDED}{TXN}{wallet}{KILL}"), "rift", 1, "--on", "sim")
     assert_isolated(run.rows["bank"])
     done = done_during_faults(tmp_path, 50)
     assert done["read"] >= 3 and done["transfer"] >= 50
