@@ -151,7 +151,7 @@ TEST_F(LockedKey, RequestsGiveUpAndNameTheHomePartition) {
 }
 
 TEST_F(LockedKey, TheTimeInTheQueueCountsTowardsThePatience) {
-  write(prepare(1, {add_one}, true, 8s));
+  write(prepare(1, {add_one}, false, 8s));
   Request second = prepare(2, {add_one}, true, 8s);
   second.budget = 8s;
   const auto ids = submit(leader, std::vector{second});
