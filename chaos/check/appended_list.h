@@ -84,7 +84,7 @@ class AppendedList {
             Args&&... args) {
     if (examples_.contains(kind)) return;
     std::erase(transactions, TxnFindings::final_state);
-    transactions.erase(std::ranges::unique(transactions).begin(), transactions.end());
+    transactions.erase(std::unique(transactions.begin(), transactions.end()), transactions.end());
     examples_[kind] = {std::move(transactions), fmt::format(sentence, std::forward<Args>(args)...)};
   }
 

@@ -52,7 +52,8 @@ class CycleFinder {
     auto& arcs = graph_.arcs;
     std::ranges::stable_sort(arcs, {}, [](const Arc& arc) { return std::tuple(arc.from, arc.to, arc.dependency); });
     const auto ends = [](const Arc& arc) { return std::pair(arc.from, arc.to); };
-    arcs.erase(std::ranges::unique(arcs, {}, ends).begin(), arcs.end());
+    const auto is_parallel = [&](const Arc& a, const Arc& b) { return ends(a) == ends(b); };
+    arcs.erase(std::unique(arcs.begin(), arcs.end(), is_parallel), arcs.end());
     for (const Arc& arc : arcs) ++first_arc_[arc.from + 1];
     std::partial_sum(first_arc_.begin(), first_arc_.end(), first_arc_.begin());
     is_seen_.resize(2 * first_arc_.size());

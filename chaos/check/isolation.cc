@@ -153,7 +153,7 @@ class IsolationCheck {
     TxnGraph& graph = findings_.graph;
     for (auto& [kind, cycle] : find_cycles({graph.transactions, graph.hubs, std::move(graph.arcs)})) {
       Anomaly& anomaly = report_.anomalies.emplace_back(Anomaly{.kind = kind});
-      std::ranges::rotate(cycle, std::ranges::min_element(cycle, {}, &Arc::from));
+      std::rotate(cycle.begin(), std::ranges::min_element(cycle, {}, &Arc::from), cycle.end());
       for (const Arc& arc : cycle) {
         anomaly.transactions.push_back(tell_transaction(findings_.op(arc.from)));
         anomaly.cycle.push_back({arc.dependency, arc.key == nullptr ? "" : *arc.key});

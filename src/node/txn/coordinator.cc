@@ -192,6 +192,7 @@ void Coordinator::finish() {
   if (attempt_.awaited == 0 || !waits) answer_decided();
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): it must be a Handler
 void Coordinator::on_finished(std::size_t part, Response response) {
   const auto reply = reply_in(response);
   note(response, part, reply ? "has applied its writes" : "will apply its writes later");
