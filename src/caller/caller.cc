@@ -101,6 +101,16 @@ PartitionId partition_of(const ClientId& client, const std::map<PartitionId, Ses
   return {};
 }
 
+// A removed node may still run, but no member answers what it forwards.
+void forget_removed_leaders(const topology::Catalog& catalog, Router& router, Time now) {
+  for (const auto& [name, keyspace] : catalog.keyspaces) {
+    for (const topology::Partition& partition : keyspace.partitions) {
+      const auto leader = router.leader(partition.id);
+      if (leader && catalog.member(*leader) == nullptr) router.suspect(partition.id, *leader, now);
+    }
+  }
+}
+
 }  // namespace
 
 Caller::Caller(Options options, Rng rng)
@@ -155,6 +165,7 @@ void Caller::observe(std::shared_ptr<const topology::Catalog> catalog, Time now,
   if (map_.is_of_another_cluster(*catalog)) leave_cluster(now);
   if (map_.get() != nullptr && catalog->epoch > map_.get()->epoch) wake(back_off_.wake_all(), now);
   map_.observe(std::move(catalog), now, map_age);
+  forget_removed_leaders(*map_.get(), router_, now);
   if (!options_.pinned) router_.region().observe(*map_.get(), source);
   std::vector<std::uint64_t> waiting;
   for (const auto& [arrival, open] : operations_) {

@@ -54,6 +54,16 @@ TEST_F(TwoPhase, ALatePrepareIsNotCommittedAgain) {
   EXPECT_FALSE(applier().txns().has_locks());
 }
 
+TEST_F(TwoPhase, TheStateMachineRefusesEachWriteToALockedKeyAndLetsItsRetryRun) {
+  send(prepare(1, {read_k}));
+  const wire::Command put = named(put_of("k", "1"), {.client = {1, 1}, .sequence = 1, .floor = 1, .first = true});
+  for (const Applied& result :
+       apply({put, del_of("k"), del_range_of("a", ""), lock_of("k", "me"), txn_of({}, {add_one})}))
+    EXPECT_EQ(result.code, Code::overloaded);
+  send(drop(1));
+  EXPECT_EQ(apply_one(put).code, Code::ok);
+}
+
 TEST_F(TwoPhase, AnInquiryBeforeThePrepareVoidsVotesUpToItsIndex) {
   send(inquire(9, 49));
   EXPECT_TRUE(send(commit(TxnPhase::decide, 1, send(prepare(1, {add_one})).index)).is_committed);
