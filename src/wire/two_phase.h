@@ -97,9 +97,9 @@ Bytes encode(const TxnRecord& record);                    // with a checksum
 Result<TxnRecord> decode_txn_record(const Bytes& bytes);  // keys and values are slices
 
 // These decide what is stored, so they must not change.
-constexpr std::uint32_t txn_commits_kept = 16 * 1024;         // per partition
-constexpr std::size_t txn_open_max = 4096;                    // intents and decisions, per partition
-constexpr std::size_t txn_open_bytes_max = 32 * 1024 * 1024;  // NOLINT(bugprone-implicit-*)
+constexpr std::uint32_t txn_commits_kept = 16 * 1024;  // per partition
+constexpr std::size_t txn_open_max = 4096;             // intents and decisions, per partition
+constexpr std::size_t txn_open_bytes_max = std::size_t{32} * 1024 * 1024;
 
 const std::vector<Step>& steps_of(const Operands& txn, TxnBranch branch);
 // TxnMessage::write_bytes for the participant that holds `part`.
