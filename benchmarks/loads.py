@@ -3,7 +3,9 @@ from __future__ import annotations
 
 import csv
 import json
+import re
 import resource
+import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -15,6 +17,7 @@ from servers import Servers, create_keyspace, port_of
 #: At least ops_per_s, p50_us, p99_us, and cpu_us: per operation, of client and servers together.
 Figures = Dict[str, Any]
 PARTITIONS_MAX = 64  # of one keyspace
+SETTLING_SECONDS = 25  # until new groups have spread their leaders and dropped their logs
 
 
 @dataclass(frozen=True)
@@ -39,6 +42,22 @@ class Load:
     @property
     def keyspace(self) -> str:
         return f"{self.mode}{self.partitions}{self.suffix}"
+
+
+STREAM = Load(shape="pipe")
+SIZED = {"million_keys_put": replace(STREAM, keys=10**6, in_flight=1024),
+         "mib_put": replace(STREAM, value_size=2**20, keys=128, in_flight=8)}
+NAMES = f"[cpN_|apN_](put|get)_(unary|pipe)[@IN_FLIGHT], {', '.join(SIZED)}"
+
+
+def named(name: str) -> Load:
+    if name in SIZED:
+        return SIZED[name]
+    parts = re.fullmatch(r"(?:(cp|ap)([1-9]\d*)_)?(put|get)_(unary|pipe)(?:@([1-9]\d*))?", name)
+    if not parts:
+        raise Failed(f"there is no load '{name}'; the loads are {NAMES}")
+    mode, partitions, verb, shape, in_flight = parts.groups()
+    return Load(verb, shape, int(in_flight or 64), mode or "cp", int(partitions or 1))
 
 
 def told(system: str, load: Load, figures: Figures) -> Figures:
@@ -70,6 +89,32 @@ def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: floa
     if int(figures["elections"]) > 0:
         say(f"  {target} {load.name}: {figures['elections']} elections came in between")
     return {**figures, "cpu_us": figures["client_cpu_us"] + figures["servers_cpu_us"]}
+
+
+def write_keys(servers: Servers, rift: Path, load: Load) -> None:
+    """Gets write every key before they begin."""
+    by_grpc(servers, rift, "rift", replace(load, verb="get", shape="pipe", in_flight=max(load.in_flight, 16)), 0.1)
+    servers.await_compactions()
+
+
+def create_idle_partitions(servers: Servers, rift: Path, count: int) -> None:
+    """In as few cp keyspaces as possible, with a replica on every node."""
+    for first in range(0, count, PARTITIONS_MAX):
+        run(rift, "keyspace", "create", f"idle{first}", "--mode", "cp", "--partitions", min(PARTITIONS_MAX, count - first),
+            "--copies", len(servers.endpoints), "--endpoints", ",".join(servers.endpoints))
+    say(f"  {count} partitions settle for {SETTLING_SECONDS} s")
+    time.sleep(SETTLING_SECONDS)
+
+
+def while_idle(servers: Servers, seconds: float) -> Figures:
+    """There are no operations, so servers_cpu_us is per node and second."""
+    nodes = range(len(servers.processes))
+    before = [servers.thread_nanoseconds(index) for index in nodes]
+    time.sleep(seconds)
+    servers.check_alive()
+    used = sum(sum((servers.thread_nanoseconds(index) - before[index]).values()) for index in nodes)
+    cpu_us = used / 1000 / seconds / len(nodes)
+    return {"servers_cpu_us": cpu_us, "percent_of_a_core": cpu_us / 10**4, "memory_mb": servers.memory_mb()}
 
 
 def by_several_keyspaces(servers: Servers, rift: Path, load: Load, seconds: float) -> Figures:

@@ -28,7 +28,7 @@ from typing import Any, Callable
 import programs
 import servers
 from loads import Figures
-from programs import Failed, run
+from programs import Failed, positive, run
 
 KEYSPACE = "carts"
 P99_RATIO_MAX = 2.0
@@ -225,12 +225,6 @@ def main() -> int:
     missed = [name for name, found in result.items() if not found["holds"]]
     print(f"missed a limit: {', '.join(missed)}" if missed else "all limits hold")
     return 1 if missed else 0
-
-
-def positive(text: str) -> int:
-    if int(text) < 1:
-        raise ValueError(text)
-    return int(text)
 
 
 if __name__ == "__main__":

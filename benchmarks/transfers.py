@@ -12,7 +12,7 @@ from pathlib import Path
 
 import programs
 import servers
-from repair import positive
+from programs import positive
 
 
 def main() -> int:
