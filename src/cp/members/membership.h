@@ -22,7 +22,9 @@ constexpr std::uint64_t caught_up_entries_max = 128;
 // What the leader knows about another replica.
 struct GroupPeer {
   NodeId node{};
-  LogIndex match{};    // the last index known to be durable there; 0: none is known
+  // The last index known to be durable there; 0: none. A peer that lags only by its distance counts
+  // as having the whole log.
+  LogIndex match{};
   bool lives = false;  // has answered within an election timeout
 };
 

@@ -40,6 +40,17 @@ TEST(Caller, AFirstWriteThatFailsLeavesItsPlaceToTheNext) {
   EXPECT_EQ(second.request.op->sequence, 2U);
 }
 
+TEST(Caller, ForgetsALeaderThatIsNoLongerAMember) {
+  World w;
+  w.put(1, "bank");
+  w.answer(w.sent(), Code::ok, NodeId(4));
+  topology::Catalog without_n4 = *three_nodes();
+  without_n4.epoch = MapEpoch(without_n4.epoch.value() + 1);
+  w.caller.observe(std::make_shared<const topology::Catalog>(without_n4), w.now);
+  w.put(2, "bank");
+  EXPECT_NE(w.sent().node, NodeId(4));
+}
+
 TEST(Caller, ARetryAfterUnknownCarriesTheSameOpId) {
   World w;
   w.open_window();
