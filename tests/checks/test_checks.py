@@ -118,6 +118,52 @@ def test_the_base_advances_only_after_every_check_has_passed(repository: Reposit
 
 
 def test_the_workflow_starts_every_nightly_group() -> None:
-    groups = re.findall(r"^group=(\w+)", (TOP / "scripts/nightly").read_text(), re.MULTILINE)
+    groups = re.findall(r"^ *group=(\w+)", (TOP / "scripts/nightly").read_text(), re.MULTILINE)
     groups.remove("always")
     assert f"group: [{', '.join(groups)}]" in (TOP / ".github/workflows/nightly.yml").read_text()
+
+
+@pytest.fixture
+def nightly(repository: Repository) -> Repository:
+    repository.script("scripts/build", "[ ! -f build/broken ]")
+    repository.script("scripts/test", 'echo "ran $1"; [ ! -f "build/$1" ] || . "build/$1"')
+    repository.run("mkdir -p build/release")
+    repository.script("build/release/rift", 'echo "ran $3"')
+    repository.commit()
+    return repository
+
+
+def run_nightly(repository: Repository, arguments: str) -> tuple[int, list[str]]:
+    done = repository.run(f"scripts/nightly {arguments}")
+    return done.returncode, re.findall(r"^ran (\S+)", done.stdout, re.MULTILINE)
+
+
+@pytest.mark.parametrize("end, result", [("exit 1", "FAILED"), ("exit 77", "skipped"), ("touch new_file", "unfinished")])
+def test_nightly_resumes_with_the_parts_that_have_not_passed(nightly: Repository, end: str, result: str) -> None:
+    nightly.write("build/tsan", end)
+    assert run_nightly(nightly, "asan tsan") == (1, ["asan", "tsan"])
+    rows = [line.split("\t") for line in (nightly.path / "out/nightly/results.tsv").read_text().splitlines()]
+    assert [(row[0], row[2]) for row in rows[-2:]] == [("asan", "passed"), ("tsan", result)]
+    assert (nightly.path / "out/nightly/tsan.log").read_text() == "ran tsan\n"
+    nightly.run("rm -f build/tsan new_file")
+    assert run_nightly(nightly, "--status asan tsan") == (1, [])
+    assert run_nightly(nightly, "--resume asan tsan") == (0, ["tsan"])
+    assert run_nightly(nightly, "--status asan tsan") == (0, [])
+    assert run_nightly(nightly, "--status sanitizers") == (1, [])
+
+
+def test_a_nightly_pass_counts_only_for_its_code_and_arguments(nightly: Repository) -> None:
+    assert run_nightly(nightly, "seeds --seeds 5") == (0, ["1..5"])
+    assert run_nightly(nightly, "seeds --resume") == (0, ["1..10000"])
+    nightly.write("new_file", "")
+    assert run_nightly(nightly, "seeds") == (0, ["1..10000"])
+    assert run_nightly(nightly, "seeds --resume") == (1, [])
+    assert run_nightly(nightly, "seeds --status") == (1, [])
+    nightly.commit()
+    assert run_nightly(nightly, "seeds --resume") == (0, ["1..10000"])
+
+
+def test_nightly_tests_nothing_after_a_failed_build_or_an_unknown_name(nightly: Repository) -> None:
+    assert run_nightly(nightly, "asan tsna") == (1, [])
+    nightly.write("build/broken", "")
+    assert run_nightly(nightly, "asan") == (1, [])
