@@ -1,4 +1,4 @@
-# Programs that measure, with the allocator and the checksums of `rift`. docs/results/performance.md tells how to use them.
+# Programs that measure, with the allocator and the checksums of `rift`. docs/reference/benchmarks.md tells how to use them.
 add_executable(floors floors.cc)
 target_link_libraries(floors PRIVATE rift_api rift_engine rift_flags rift_proto_stubs RocksDB::rocksdb "${RIFT_JEMALLOC_LIBRARY}")
 set_property(TARGET floors PROPERTY RIFT_STATIC_RPC ON)
@@ -19,6 +19,9 @@ target_link_libraries(micro PRIVATE rift_node rift_engine rift_caller rift_kit r
 
 # The tests only keep them working: they judge no speed.
 rift_entry(e2e.micro_benchmarks COMMAND micro --benchmark_min_time=0.01 NEEDS micro BUSY)
+if(NOT RIFT_SANITIZE)
+  rift_pytest(e2e.bench_tools "${CMAKE_SOURCE_DIR}/tests/checks/test_benchmarks.py" SECONDS 15 NEEDS rift)
+endif()
 rift_entry(e2e.bench_compare COMMAND "${CMAKE_SOURCE_DIR}/scripts/bench_compare" --rift $<TARGET_FILE:rift> --rounds 1
            --seconds 0.4 --no-thresholds --only "^(rift|empty|rocksdb) (get_unary|ap16_put_pipe|put_pipe)$" NEEDS floors rift)
 add_dependencies(tests_nightly repair_load transfer_load)

@@ -20,23 +20,36 @@ import programs
 import redis_port
 import repair
 import servers
-from loads import Figures, Load, by_grpc
+from loads import IDLE_PARTITIONS, SIZED, STREAM, Figures, Load, by_grpc, create_idle_partitions, while_idle, write_keys
 
 Run = Callable[[Path, argparse.Namespace], Figures]
 FIGURES = {"servers_cpu_us": "servers' CPU us/op", "p99_us": "p99 us", "ops_per_s": "ops/s"}
+#: Figures that only some runs have.
+REMARKS = {"cpu_to_one_partition": "CPU to that of one partition", "percent_of_a_core": "% of a core per node"}
 #: A build is behind if every round exceeds one of these ratios. Equal builds differ by almost as much.
 NOISE = {"servers_cpu_us": 1.1, "p99_us": 1.25}
 LOW_RATE = 500
-STREAM = Load(shape="pipe")
 DEFAULT_LOADS = ("put_unary", "put_pipe", "put_pipe@1024", "get_unary", "get_pipe", "ap16_put_pipe")
 
 
 def by_bench(load: Load, rift: Path, options: argparse.Namespace) -> Figures:
     with servers.running(partial(servers.start_rift, rift=rift)) as nodes:
-        if load.keys > STREAM.keys:  # gets write every key before they begin
-            by_grpc(nodes, options.rift, "rift", replace(load, verb="get", in_flight=1024), 0.1)
-            nodes.await_compactions()
+        if load.keys > STREAM.keys:
+            write_keys(nodes, options.rift, load)
         return by_grpc(nodes, options.rift, "rift", load, options.seconds)
+
+
+def by_16_partitions(rift: Path, options: argparse.Namespace) -> Figures:
+    """One partition follows on the same servers, as a yardstick."""
+    with servers.running(partial(servers.start_rift, rift=rift)) as nodes:
+        many, one = (by_grpc(nodes, options.rift, "rift", replace(STREAM, partitions=n), options.seconds) for n in (16, 1))
+    return {**many, "cpu_to_one_partition": many["servers_cpu_us"] / one["servers_cpu_us"]}
+
+
+def by_idle_partitions(rift: Path, options: argparse.Namespace) -> Figures:
+    with servers.running(partial(servers.start_rift, rift=rift)) as nodes:
+        create_idle_partitions(nodes, rift, IDLE_PARTITIONS)
+        return while_idle(nodes, options.seconds)
 
 
 def by_redis_port(mode: str, rift: Path, options: argparse.Namespace) -> Figures:
@@ -70,24 +83,31 @@ def at_low_rate(rift: Path, options: argparse.Namespace) -> Figures:
 
 
 FURTHER_RUNS: dict[str, Run] = {
-    "cp16_put_pipe": partial(by_bench, replace(STREAM, partitions=16)),
-    "million_keys_put": partial(by_bench, replace(STREAM, keys=10**6, in_flight=1024)),
-    "mib_put": partial(by_bench, replace(STREAM, value_size=2**20, keys=128, in_flight=8)),
+    "cp16_put_pipe": by_16_partitions,
+    **{name: partial(by_bench, load) for name, load in SIZED.items()},
     "redis_set_cp": partial(by_redis_port, "cp"),
     "redis_set_ap": partial(by_redis_port, "ap"),
     "low_rate": at_low_rate,
+    f"idle{IDLE_PARTITIONS}": by_idle_partitions,
 }
 
 
 def judge(pairs: list[dict[str, Figures]]) -> Figures:
-    ratios = {figure: [pair["new"][figure] / pair["old"][figure] for pair in pairs] for figure in FIGURES}
-    return {"pairs": pairs, "ratios": ratios, "is_behind": any(min(ratios[figure]) > most for figure, most in NOISE.items())}
+    ratios = {figure: [pair["new"][figure] / pair["old"][figure] for pair in pairs]
+              for figure in FIGURES if figure in pairs[0]["new"]}
+    is_behind = any(min(each) > NOISE[figure] for figure, each in ratios.items() if figure in NOISE)
+    return {"pairs": pairs, "ratios": ratios, "is_behind": is_behind}
 
 
 def row_of(name: str, judged: Figures) -> str:
-    cells = [f"{statistics.median(pair['new'][figure] for pair in judged['pairs']):>9.1f} "
-             f"{statistics.median(each):.2f}x ({min(each):.2f}-{max(each):.2f})" for figure, each in judged["ratios"].items()]
-    return f"{name:<18}{' '.join(cells)}" + ("  BEHIND" if judged["is_behind"] else "")
+    def median(side: str, figure: str) -> float:
+        return float(statistics.median(pair[side][figure] for pair in judged["pairs"]))
+
+    cells = [f"{median('new', figure):>9.1f} {statistics.median(each):.2f}x ({min(each):.2f}-{max(each):.2f})"
+             for figure, each in judged["ratios"].items()]
+    remarks = [f"\n  {title}: {median('new', figure):.2f}; old build: {median('old', figure):.2f}"
+               for figure, title in REMARKS.items() if figure in judged["pairs"][0]["new"]]
+    return f"{name:<18}{' '.join(cells)}" + ("  BEHIND" if judged["is_behind"] else "") + "".join(remarks)
 
 
 def compare(loads: list[Load], only: str, options: argparse.Namespace) -> int:

@@ -17,6 +17,7 @@ from servers import Servers, create_keyspace, port_of
 #: At least ops_per_s, p50_us, p99_us, and cpu_us: per operation, of client and servers together.
 Figures = Dict[str, Any]
 PARTITIONS_MAX = 64  # of one keyspace
+IDLE_PARTITIONS = 1275
 SETTLING_SECONDS = 25  # until new groups have spread their leaders and dropped their logs
 
 
@@ -94,7 +95,8 @@ def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: floa
 def write_keys(servers: Servers, rift: Path, load: Load) -> None:
     """Gets write every key before they begin."""
     by_grpc(servers, rift, "rift", replace(load, verb="get", shape="pipe", in_flight=max(load.in_flight, 16)), 0.1)
-    servers.await_compactions()
+    if load.keys > STREAM.keys:
+        servers.await_compactions()
 
 
 def create_idle_partitions(servers: Servers, rift: Path, count: int) -> None:

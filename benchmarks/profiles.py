@@ -139,7 +139,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=positive_seconds, default=4, help="of the run, without its warm-up; default: 4")
     parser.add_argument("--keys", type=positive, help="default: 10000")
     parser.add_argument("--value-size", type=positive, metavar="BYTES", help="default: 100")
-    parser.add_argument("--thread", type=re.compile, default="", metavar="REGEX", help="only these threads, such as 'n1 .*shard'")
+    parser.add_argument("--thread", default="", metavar="REGEX", help="only these threads, such as 'n1 .*shard'")
     parser.add_argument("--top", type=positive, default=30, metavar="N", help="rows of each table; default: 30")
     parser.add_argument("--callers", action="store_true", help="record call stacks for perf report, with a tenth of the samples")
     parser.add_argument("--data", type=Path, default=programs.WORK / "perf.data", help="default: build/bench/perf.data")
@@ -151,6 +151,7 @@ def main() -> int:
     options = parse()
     idle = re.fullmatch(r"idle(\d*)", options.load)
     prepare = partial(prepare_idle, int(idle[1] or 1)) if idle else partial(prepare_load, loads.named(options.load))
+    threads = re.compile(options.thread)
     check_perf()
     options.rift = (options.rift or programs.built("rift")).resolve(strict=True)
     with servers.running(partial(servers.start_rift, rift=options.rift)) as nodes:
@@ -162,7 +163,7 @@ def main() -> int:
     result = {"schema": "rift.profile/1", "load": options.load, "per": "node and second" if idle else "operation",
               "data": str(options.data), "samples": sum(samples.values()), "figures": figures,
               "has_kernel": any(sample.library == "kernel" for sample in samples),
-              "cpu_us_by": tables_of(samples, figures["servers_cpu_us"], options.thread)}
+              "cpu_us_by": tables_of(samples, figures["servers_cpu_us"], threads)}
     print_profile(result, options.top)
     if options.output:
         options.output.write_text(json.dumps(result, indent=1) + "\n")

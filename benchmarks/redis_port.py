@@ -6,7 +6,7 @@ redis-benchmark does by default; the others use many. ap runs at level ONE. fsyn
 beside `appendfsync always`, and wal beside `everysec`. gRPC has as many operations in flight: as
 calls, or on its stream, to the nodes that the SDK chooses. The systems take turns, and a ratio is
 the median over the rounds.
-Exit code 1: an aim is missed, or a run failed.
+Exit code 1: on ap, the port has less than half of Redis's rate or less than gRPC's; or a run failed.
 """
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ import csv
 import itertools
 import json
 import os
+import re
 import statistics
 from pathlib import Path
 from typing import Dict, List, NamedTuple
@@ -135,7 +136,7 @@ def measure_all(options: argparse.Namespace) -> Rounds:
         rounds: Rounds = []
         for number in range(options.rounds):
             say(f"round {number + 1} of {options.rounds}")
-            rounds.append({case.name: measure(case, ports, redis, options) for case in CASES})
+            rounds.append({case.name: measure(case, ports, redis, options) for case in options.cases})
         return rounds
 
 
@@ -151,7 +152,7 @@ def ratios_of(rounds: Rounds) -> dict[str, Figures]:
     return found
 
 
-def print_tables(rounds: Rounds, ratios: dict[str, Figures]) -> None:
+def print_tables(rounds: Rounds, ratios: dict[str, Figures], has_thresholds: bool) -> None:
     print(f"{'':<27}{'ops/s':>9}{'p50 us':>9}{'p99 us':>9}{'CPU us/op':>11}")
     for case, systems in rounds[0].items():
         for system in systems:
@@ -159,7 +160,7 @@ def print_tables(rounds: Rounds, ratios: dict[str, Figures]) -> None:
                                    for figure in ("ops_per_s", "p50_us", "p99_us", "cpu_us"))
             print(f"{case:<18}{system:<9}{rate:>9.0f}{p50:>9.0f}{p99:>9.0f}{cpu:>11.1f}")
     for name, row in ratios.items():
-        verdict = f"   aim {row['aim']}x   {'met' if row['aim_met'] else 'missed'}" if "aim" in row else ""
+        verdict = f"   BELOW the required {row['aim']}" if has_thresholds and not row.get("aim_met", True) else ""
         print(f"{name:<30}{row['median']:>6.2f}x ({min(row['rounds']):.2f} to {max(row['rounds']):.2f}){verdict}")
 
 
@@ -169,16 +170,20 @@ def main() -> int:
     parser.add_argument("--rift", type=Path, help="the program (default: build/release/rift, built if missing)")
     parser.add_argument("--rounds", type=int, default=3, choices=range(1, 101), metavar="N", help="default: 3")
     parser.add_argument("--seconds", type=float, default=1, help="of each run, without its warm-up; default: 1")
+    parser.add_argument("--only", default="", metavar="REGEX", help="only the cases that match, such as '^set_fsync'")
     parser.add_argument("--keys", type=int, default=10_000, help="default: 10000")
-    parser.add_argument("--no-thresholds", action="store_true", help="measure only: a missed aim does not fail the run")
+    parser.add_argument("--no-thresholds", action="store_true", help="measure only: a low ratio does not fail the run")
     parser.add_argument("-o", dest="output", type=Path, help="write all figures as JSON")
     options = parser.parse_args()
+    options.cases = [case for case in CASES if re.search(options.only, case.name)]
+    if not options.cases:
+        raise programs.Failed(f"no case matches '{options.only}'; the cases are {', '.join(case.name for case in CASES)}")
     options.rift = (options.rift or programs.built("rift")).resolve()
     version = run(programs.redis(), "--version").split(" sha=")[0]
     rounds = measure_all(options)
     ratios = ratios_of(rounds)
     passed = all(row.get("aim_met", True) for row in ratios.values())
-    print_tables(rounds, ratios)
+    print_tables(rounds, ratios, not options.no_thresholds)
     if options.output:
         result = {"schema": "rift.bench_redis/1", "passed": passed, "redis": version, "cores": os.cpu_count(),
                   "clients": CLIENTS, "value_size": VALUE_BYTES, "keys": options.keys, "seconds": options.seconds,

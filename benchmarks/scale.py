@@ -20,7 +20,8 @@ from typing import Any, Callable
 
 import programs
 import servers
-from loads import PARTITIONS_MAX, Figures, Load, by_grpc, by_several_keyspaces, ensure_keyspace
+from loads import (PARTITIONS_MAX, Figures, Load, by_grpc, by_several_keyspaces, create_idle_partitions, ensure_keyspace,
+                   while_idle, write_keys)
 
 USUAL = Load(shape="pipe")
 # For each series: its points, and the load at a point.
@@ -33,6 +34,7 @@ SERIES: dict[str, tuple[list[int], Callable[[int], Load]]] = {
     "nodes": ([3, 5, 7], lambda n: USUAL),
     "shards": ([1, 2], lambda n: replace(USUAL, partitions=8, keys=3 * 10**6, in_flight=1024)),
 }
+QUICK = {"keys": [10**4, 10**6], "value_size": [100, 4096, 65536, 2**20], "partitions": [1, 16, 64], "clients": [1, 1024]}
 IDLE_SECONDS = 10
 # Few keys for the gets, because their writing is counted too.
 LOADS_BY_THREAD = [Load(in_flight=1024), replace(USUAL, in_flight=1024), USUAL, Load(verb="get", keys=1000),
@@ -45,8 +47,7 @@ def measure_point(rift: Path, series: str, point: int, seconds: float) -> Figure
     with servers.running(functools.partial(servers.start_rift, rift=rift, **clusters.get(series, {}))) as nodes:
         found: Figures = {}
         if series == "keys":
-            by_grpc(nodes, rift, "rift", replace(load, verb="get"), 0.1)
-            nodes.await_compactions()
+            write_keys(nodes, rift, load)
             load = replace(load, has_keys=True)
         # The gets come first, because they write every key before they begin.
         for verb in ("get", "put"):
@@ -69,12 +70,10 @@ def time_restart(nodes: servers.Servers, rift: Path, load: Load) -> float:
     return time.monotonic() - begin
 
 
-def measure_idle(rift: Path) -> Figures:
+def measure_idle(rift: Path, partitions: int) -> Figures:
     with servers.running(functools.partial(servers.start_rift, rift=rift)) as nodes:
-        servers.create_keyspace(nodes, rift, "idle", "cp", 1)
-        before = nodes.cpu_seconds()
-        time.sleep(IDLE_SECONDS)
-        return {"percent_of_a_core": 100 * (nodes.cpu_seconds() - before) / IDLE_SECONDS / 3, "memory_mb": nodes.memory_mb()}
+        create_idle_partitions(nodes, rift, partitions)
+        return while_idle(nodes, IDLE_SECONDS)
 
 
 def measure_threads(rift: Path, load: Load, seconds: float) -> list[dict[str, float]]:
@@ -101,22 +100,25 @@ def main() -> int:
     parser = argparse.ArgumentParser("scripts/bench_scale", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", action="append", choices=[*SERIES, "idle", "threads"], help="this series; may be repeated")
+    parser.add_argument("--quick", action="store_true", help="fewer points; without --only, also fewer series")
+    parser.add_argument("--idle-partitions", type=programs.positive, default=1, metavar="N", help="default: 1")
     parser.add_argument("--rift", type=Path, help="the program (default: build/release/rift, built if missing)")
     parser.add_argument("--seconds", type=float, default=4, help="of each run, without its warm-up; default: 4")
     parser.add_argument("-o", dest="output", type=Path, help="write all figures as JSON")
     options = parser.parse_args()
+    chosen = options.only or (["threads", *QUICK] if options.quick else ["idle", "threads", *SERIES])
     rift = (options.rift or programs.built("rift")).resolve()
     result: Figures = {"schema": "rift.bench_scale/1", "series": {}}
-    if "idle" in (options.only or ["idle"]):
-        result["idle"] = measure_idle(rift)
+    if "idle" in chosen:
+        result["idle"] = measure_idle(rift, options.idle_partitions)
         print("an idle node: {percent_of_a_core:.1f} % of a core, {memory_mb:.0f} MB".format(**result["idle"]))
-    if "threads" in (options.only or ["threads"]):
+    if "threads" in chosen:
         result["threads"] = print_threads(rift, options.seconds)
     if options.output:
         options.output.write_text(json.dumps(result, indent=1) + "\n")
     print(f"{'':<23}{'puts/s':>9}{'CPU us':>9}{'gets/s':>9}{'CPU us':>9}{'node MB':>9}{'start s':>9}")
-    for series in [name for name in SERIES if name in (options.only or SERIES)]:
-        for point in SERIES[series][0]:
+    for series in [name for name in SERIES if name in chosen]:
+        for point in QUICK[series] if options.quick and series in QUICK else SERIES[series][0]:
             print(f"{series:<14}{point:>9}", end="", flush=True)
             found = result["series"].setdefault(series, {})[point] = measure_point(rift, series, point, options.seconds)
             print(*(f"{found[verb]['ops_per_s']:>9.0f}{found[verb]['cpu_us']:>9.1f}" for verb in ("put", "get")),

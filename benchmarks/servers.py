@@ -168,19 +168,35 @@ def create_keyspace(servers: Servers, rift: Path, name: str, mode: str, partitio
     at = ["--endpoints", ",".join(servers.endpoints)]
     made = run(rift, "keyspace", "create", name, "--mode", mode, "--partitions", partitions,
                "--copies", len(servers.endpoints), "-o", "json", *at)
-    # After ten calm seconds, the first owner would take over by itself, perhaps during a run.
-    for keyspace in json.loads(made)["keyspaces"]:
-        if keyspace["name"] == name and mode == "cp" and partitions == 1:
-            first = f"n{keyspace['partitions'][0]['owners'][0]}"
-            servers.until_it_works(lambda: run(rift, "members", "transfer", name, first, *at))
-    if mode == "cp" and partitions > 1:
-        time.sleep(12)
+    keyspace = next(each for each in json.loads(made)["keyspaces"] if each["name"] == name)
+    first_owners = [partition["owners"][0] for partition in keyspace["partitions"]]
+
+    # After ten calm seconds, the first owners would take over by themselves, perhaps during a run.
+    def spread_leaders() -> None:
+        leaders = leaders_of(servers, rift, name)
+        for number, (leader, first) in enumerate(zip(leaders, first_owners)):
+            if leader != first:
+                run(rift, "members", "transfer", f"{name}/{number}", f"n{first}", *at)
+        if leaders != first_owners:
+            raise Failed(f"the leaders of {name} are {leaders}, not {first_owners}")
+
+    if mode == "cp":
+        servers.until_it_works(spread_leaders)
 
 
-def start_etcd(servers: Servers, etcd: Path, rift: Path) -> None:
-    addresses = free_addresses(6)
-    cluster = ",".join(f"n{n}=http://{peer}" for n, peer in enumerate(addresses[3:]))
-    for n, (client, peer) in enumerate(zip(addresses[:3], addresses[3:])):
+def leaders_of(servers: Servers, rift: Path, keyspace: str) -> list[int]:
+    """The node that leads each partition."""
+    status = json.loads(run(rift, "status", "-o", "json", "--endpoints", ",".join(servers.endpoints)))
+    leaders = [leader for each in status["keyspaces"] if each["name"] == keyspace for leader in each["leaders"]]
+    if not leaders or not all(leaders):
+        raise Failed(f"{keyspace} lacks a leader")
+    return leaders
+
+
+def start_etcd(servers: Servers, etcd: Path, rift: Path, nodes: int = 3) -> None:
+    addresses = free_addresses(2 * nodes)
+    cluster = ",".join(f"n{n}=http://{peer}" for n, peer in enumerate(addresses[nodes:]))
+    for n, (client, peer) in enumerate(zip(addresses[:nodes], addresses[nodes:])):
         servers.start(client, etcd, "--name", f"n{n}", "--data-dir", servers.folder / f"n{n}",
                       "--listen-client-urls", f"http://{client}", "--advertise-client-urls", f"http://{client}",
                       "--listen-peer-urls", f"http://{peer}", "--initial-advertise-peer-urls", f"http://{peer}",
