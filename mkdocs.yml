@@ -57,6 +57,7 @@ nav:
       - Backups: reference/backup.md
       - Health and metrics: reference/http.md
       - Diagnostics: reference/diagnostics.md
+      - Benchmarks: reference/benchmarks.md
   - Fault injection:
       - The lab: reference/lab.md
       - Experiments: reference/experiments.md
