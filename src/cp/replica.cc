@@ -296,17 +296,20 @@ void CpReplica::expire(Turn& turn) {
   writes_.expire_queued(turn);
 }
 
-void CpReplica::request_wake(Turn& turn) {
-  const Time now = turn.now().steady;
-  const bool is_silent = core_.health == Health::recovering;
-  Time next =
-      std::min({is_silent ? Time::max() : core_.raft.next_wake(), writes_.next_deadline(), reads_.next_deadline()});
+// When a part other than the Raft core needs a tick.
+Time CpReplica::next_duty(Time now) const {
+  Time next = std::min(writes_.next_deadline(), reads_.next_deadline());
   if (core_.health == Health::good && core_.applier.index() < core_.raft.applicable())
     next = apply_due_ == Time::max() ? now : std::min(next, apply_wake(now));
   // The leader's own duties (leadership_, membership_) need no time here: each heartbeat is a tick.
   next = std::min({next, reads_.next_repeat(), watches_.next_wake(), upkeep_.next_wake(now), outgoing_.next_wake(now),
                    incoming_.next_wake(now), hash_check_.next_wake(), repair_.next_wake(), membership_.next_wake()});
-  if (reads_.has_more() || core_.unreadable.checked_to) next = now;
+  return reads_.has_more() || core_.unreadable.checked_to ? now : next;
+}
+
+void CpReplica::request_wake(Turn& turn) {
+  const bool is_silent = core_.health == Health::recovering;
+  const Time next = std::min(is_silent ? Time::max() : core_.raft.next_wake(), next_duty(turn.now().steady));
   if (next >= wake_) return;
   wake_ = next;
   turn.wake_at(next);

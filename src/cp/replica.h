@@ -44,6 +44,8 @@ class CpReplica final : public Replica {
   void durable(const Mark& mark, Turn& turn) override;
   void resume(Turn& turn) override;
   void tick(Turn& turn) override;
+  std::optional<Sleep> sleep(Time now) const override;
+  void wake(const Sleep& slept, Turn& turn) override;
   void observe(const topology::ViewPtr& view, Turn& turn) override;
   void cancel(std::span<const RequestId> requests, Turn& turn) override;
   ReplicaStatus status() const override;
@@ -91,6 +93,7 @@ class CpReplica final : public Replica {
   Result<void> carry_out(raft::Effects effects, Round& round);
   void follow_change(const raft::RoleChange& change, Turn& turn);
   void expire(Turn& turn);
+  Time next_duty(Time now) const;
   void request_wake(Turn& turn);
   void stop(const Error& error, Turn& turn);
   void check_invariants() const;

@@ -24,6 +24,7 @@ struct Tuning {
   std::uint64_t verify_every = 1024;
   // Time without an election after which leadership moves to the preferred leader.
   Duration spread_after = spread_after_default;
+  bool sleeps = true;  // whether idle replicas leave their heartbeats to the loop (replica/sleep.h)
 };
 
 }  // namespace rift::cp

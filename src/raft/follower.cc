@@ -62,6 +62,7 @@ Result<void> Raft::on(NodeId from, const Heartbeat& message, const Context& cont
     TRY(follow(from, message.term, context));
     if (message.commit > verified_) MARK(context.recorder, "raft.heartbeat_commit_clamped");
     TRY(commit_to(std::min(message.commit, verified_), context));
+    std::get<Follower>(state_).last_heartbeat = message;
   } else {
     // The term in the reply makes the old leader step down.
     MARK(context.recorder, "raft.heartbeat_from_old_leader");

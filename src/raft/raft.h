@@ -55,6 +55,18 @@ struct PeerStatus {
   bool answers(Time now, Duration within) const { return has_answered && now - last_contact < within; }
 };
 
+// The messages that a replica of an idle group repeats (idle.cc).
+struct Idle {
+  struct Exchange {
+    NodeId peer{};
+    Message sends{};
+    Message expects{};
+    Time heard{};
+  };
+  std::vector<Exchange> exchanges{};
+  Time next_heartbeat = Time::max();  // max: a follower, which only replies
+};
+
 class Raft {
  public:
   static Result<Raft> create(Options options, Restored restored, Rng rng, Time now);
@@ -109,6 +121,13 @@ class Raft {
   void limit_log_memory(std::size_t bytes) { options_.log_memory_bytes_max = bytes; }
   Result<Effects> take(const Context& context);  // returns and clears what the verbs asked for
 
+  // Nothing: the group is not idle. Otherwise the owner may exchange these messages itself, until a
+  // peer has been silent for election_timeout_min. Before the next verb, it must report each peer's
+  // last message, and a leader's next heartbeat.
+  std::optional<Idle> idle(Time now) const;
+  void heard_while_idle(NodeId peer, const Context& then);
+  void sent_while_idle(Time next_heartbeat);
+
   // Returns entries from `from` to at most `to`, committed or not, from memory or the store: at
   // least one. Precondition: first_index() <= from <= to <= last_index().
   Result<std::vector<Entry>> entries(LogIndex from, LogIndex to, std::size_t bytes_max, LogReader& reader) const;
@@ -153,6 +172,7 @@ class Raft {
   struct Follower {
     NodeId leader{};
     bool ack_due = false;
+    Heartbeat last_heartbeat{};  // of this leader
   };
   struct PreCandidate {
     Term campaign{};  // the term in which it would campaign
@@ -267,6 +287,9 @@ class Raft {
   Time end_of_rest(const Progress& standby) const;
   bool is_owed_round(const Progress& progress) const;
   void let_rest(Progress& progress, Time now) const;
+
+  // idle.cc
+  std::optional<Idle> idle_leader(const Leader& leader, Time now) const;
 
   // handover.cc
   void start_transfer(NodeId to, Reason why, Time now);

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "kv/status.h"
+#include "replica/sleep.h"
 #include "replica/turn.h"
 #include "topology/view.h"
 
@@ -33,6 +34,10 @@ class Replica {
   virtual void cancel(std::span<const RequestId> requests, Turn& turn) = 0;
   // The commit gate has opened, and the replica was among GateNews::waiters.
   virtual void resume(Turn&) {}
+  // Describes the heartbeats of a replica that has nothing else to do. If the loop takes them over,
+  // its next verb is wake(). Meanwhile, status() and all other getters must stay right.
+  virtual std::optional<Sleep> sleep(Time /*now*/) const { return std::nullopt; }
+  virtual void wake(const Sleep&, Turn&) {}
 
   virtual ReplicaStatus status() const = 0;
 };

@@ -40,8 +40,9 @@ void add_total(prometheus::Registry& registry, const std::string& name, const st
 // Whether a counter of the node (node/admin/admin.cc) can fall, because it counts what exists at
 // present.
 bool is_level(std::string_view name) {
-  return name == "open_requests" || name == "timers" || name == "shards" || name == "certificate_failures" ||
-         name == "recent_reconnects" || name == "protocol" || name == "protocol_demanded";
+  return name == "open_requests" || name == "timers" || name == "sleeping_replicas" || name == "shards" ||
+         name == "certificate_failures" || name == "recent_reconnects" || name == "protocol" ||
+         name == "protocol_demanded";
 }
 
 void add_node_counter(prometheus::Registry& registry, const std::string& name, std::uint64_t value) {

@@ -11,6 +11,7 @@ namespace {
 // Hints are cheaper than a comparison, and both would ship the same values. So an owner waits for
 // them, but not for ever.
 constexpr std::uint32_t postponed_max = 20;
+constexpr int moments_per_interval = 20;
 
 // Where the peer has nothing, there is nothing to fetch. Only a copy that is behind has to look,
 // for records that it must drop.
@@ -101,8 +102,10 @@ Result<void> AntiEntropy::tick(Turn& turn) {
 
 void AntiEntropy::begin_round(Turn& turn) {
   const Duration usual = core_.options.tuning.compare_every;
-  // The jitter keeps the partitions of a node from comparing all at once.
+  // The jitter keeps the partitions of a node from comparing all at once. They still use only a few
+  // moments, so that their questions share frames.
   round_due_ = turn.now().steady + turn.random().between(usual * 3 / 4, usual * 5 / 4);
+  round_due_ -= round_due_.time_since_epoch() % std::max(usual / moments_per_interval, Duration(1));
   if (is_urgent()) hasten(core_.options.timers.delivery_stall, turn);
   core_.horizon.promise_own(core_.records.sums().root().due, turn);
   if (!core_.catching_up()) core_.horizon.check_filled(turn);

@@ -9,8 +9,9 @@ namespace rift::cp {
 class IdleLog {
  public:
   void applied(std::size_t bytes) { recent_bytes_ += bytes; }
-  // Returns the last entry to drop now; 0: none. Call it at least once per heartbeat.
+  // Returns the last entry to drop now; 0: none. Call it within a heartbeat after period_end().
   LogIndex take_excess(const Core& core, Time now);
+  Time period_end() const { return period_end_; }
 
  private:
   Time period_end_ = Time::min();

@@ -66,6 +66,13 @@ void GroupMembership::reconcile(Round& round) {
            to_string(*successor));
 }
 
+bool GroupMembership::rests(Time now, Time until) const {
+  const auto& spec = reconciler_.spec();
+  if (!spec || !spec->gone.empty()) return false;
+  const GroupState group = state(now);
+  return !next_change(group, *spec) && !reconciler_.successor(group, until);
+}
+
 // With a distant successor or slow disks, its election would time out before the votes arrive. The
 // last acknowledgement of an entry shows how long they take. If it was too slow, or there was none,
 // this returns false and requests an empty entry, for a new measurement.

@@ -21,6 +21,7 @@ class Leadership {
   void leave(Round& round);
   // Repeats the transfer of leave(): the first successor may be gone, or the request to it lost.
   void keep_leaving(Round& round);
+  bool is_leaving() const { return is_leaving_; }
 
   // Both transfer leadership: if the store takes no writes, or if the disk hangs.
   void relieve_pressure(Round& round);

@@ -19,6 +19,7 @@ class Upkeep {
   // The next upkeep proposes an entry even if there is nothing to do: its acknowledgements show
   // how fast the peers are.
   void request_entry() { is_entry_wanted_ = true; }
+  bool is_entry_wanted() const { return is_entry_wanted_; }
   Time next_wake(Time now) const;
 
  private:

@@ -108,6 +108,7 @@ void Node::status(Done<NodeStatus> done) {
   status.counters["open_requests"] = router_.open_requests();
   status.counters["timers"] = loop_.timers();
   status.counters["recent_reconnects"] = peers_.reconnects().recent(loop_.now().steady);
+  status.counters["sleeping_replicas"] = loop_.sleepers();
   status.counters["slow_rounds"] = loop.slow_rounds;
   status.counters["stopped_replicas"] = loop.stopped_replicas;
   status.counters["cache_hits"] = loop_.cache().hits();

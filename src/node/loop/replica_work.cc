@@ -68,6 +68,7 @@ void ReplicaWork::run(Turn& turn, const Bounds& bounds) {
   const TurnOutput& output = bounds.output;
   const std::size_t operations = output.batch.size();
   turn.begin(partition);
+  if (slept) replica->wake(*slept, turn);
   if (view) replica->observe(view, turn);
   // On a full disk, a peer's message that does not fit is dropped: its sender repeats what matters.
   // Votes and heartbeats, which use the control lane, always pass.

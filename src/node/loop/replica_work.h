@@ -13,7 +13,8 @@ namespace rift::node {
 struct ReplicaWork {
   PartitionId partition;
   Replica* replica = nullptr;
-  topology::ViewPtr view;  // null: it has not changed
+  std::unique_ptr<Sleep> slept;  // null: the replica is awake
+  topology::ViewPtr view;        // null: it has not changed
   std::vector<PeerMessage> messages;
   std::vector<RequestId> cancels;
   std::vector<Request> requests;

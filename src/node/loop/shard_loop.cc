@@ -28,8 +28,8 @@ ShardLoop::ShardLoop(Env& env, const Options& options, LoopEvents& events)
       pending_(env_, output_.batch) {}
 
 void ShardLoop::schedule_round() {
-  if (round_posted_ || pending_.has_failed()) return;
-  round_posted_ = true;
+  if (round_.is_posted || pending_.has_failed()) return;
+  round_.is_posted = true;
   env_.executor.post([this] { round(); });
 }
 
@@ -37,6 +37,7 @@ void ShardLoop::activate(PartitionId partition, Hosted& hosted) {
   if (!hosted.listed) {
     hosted.listed = true;
     active_.push_back(partition);
+    if (auto sleep = sleepers_.take(partition)) hosted.slept = std::make_unique<Sleep>(std::move(*sleep));
   }
   schedule_round();
 }
@@ -72,6 +73,7 @@ void ShardLoop::remove(PartitionId partition) {
   if (it == hosted_.end()) return;
   note_senders();
   timers_.forget(partition);
+  sleepers_.forget(partition);
   hosted_.erase(it);
   transfer_slots_.replicas = std::max<std::size_t>(hosted_.size(), 1);  // replicas divide by it
 }
@@ -96,6 +98,8 @@ void ShardLoop::for_each(Turn& turn, const std::function<void(Replica&, Turn&)>&
     if (hosted.stopped) continue;
     const std::size_t operations = output_.batch.size();
     turn.begin(partition);
+    if (const auto sleep = sleepers_.take(partition)) hosted.replica->wake(*sleep, turn);
+    if (const auto slept = std::move(hosted.slept)) hosted.replica->wake(*slept, turn);
     verb(*hosted.replica, turn);
     turn.end();
     if (output_.batch.size() > operations) hosted.written_in = syncs_.stored() + 1;
@@ -160,6 +164,7 @@ void ShardLoop::observe(topology::ViewPtr view) {
 }
 
 void ShardLoop::mark_due(Time now) {
+  tick_sleepers(now);
   while (const auto partition = timers_.take_wake(now)) {
     Hosted& hosted = hosted_.at(*partition);
     hosted.due = true;
@@ -181,8 +186,8 @@ void ShardLoop::round() {
   const Now begun = env_.clock.now();
   events_.on_round(begun);
   mark_due(begun.steady);
-  in_round_ = true;
-  round_posted_ = false;  // what mark_due() has activated is in this round
+  round_.is_running = true;
+  round_.is_posted = false;  // what mark_due() has activated is in this round
   const auto jobs = std::exchange(jobs_, {});
   auto active = std::exchange(active_, {});
   const Now now = env_.clock.now();
@@ -203,7 +208,8 @@ void ShardLoop::round() {
     job(turn);
     turn.end();
   }
-  if (auto works = take_works(std::move(active)); !run_on_shards(works, inputs)) {
+  auto works = take_works(std::move(active));
+  if (!run_on_shards(works, inputs)) {
     for (ReplicaWork& work : works) run_here(work, turn);
   }
   gate_.update(std::exchange(output_.gate, {}), now.steady);
@@ -211,7 +217,8 @@ void ShardLoop::round() {
   stop_failed_replicas();
   carry_out();
   events_.on_flush();
-  in_round_ = false;
+  put_to_sleep(works, inputs);
+  round_.is_running = false;
   if (env_.clock.now().steady - now.steady > slow_round) {
     ++counters_.slow_rounds;
     LOG_WARN(env_.log, "node.slow_round", "one iteration of the event loop took {:.0f} ms",
@@ -280,6 +287,7 @@ ReplicaWork ShardLoop::take_work(PartitionId partition, Hosted& hosted) {
   if (!hosted.cancels.empty()) drop_cancelled(hosted, hosted.cancels);
   ReplicaWork work{.partition = partition,
                    .replica = hosted.replica.get(),
+                   .slept = std::move(hosted.slept),
                    .view = std::exchange(hosted.new_view, nullptr),
                    .messages = hosted.messages.take(),
                    .cancels = std::exchange(hosted.cancels, {}),
@@ -328,7 +336,8 @@ void ShardLoop::finish(ReplicaWork& work) {
 }
 
 void ShardLoop::arm_timer() {
-  const auto at = timers_.arm(std::min(pending_.due(), round_posted_ ? Time::max() : gate_.due()));
+  const auto at =
+      timers_.arm(std::min({pending_.due(), sleepers_.due(), round_.is_posted ? Time::max() : gate_.due()}));
   if (!at) return;
   env_.executor.arm(*at, [this] {
     timers_.fired();
@@ -337,7 +346,7 @@ void ShardLoop::arm_timer() {
 }
 
 void ShardLoop::check_invariants() const {
-  ASSERT(round_posted_ || (active_.empty() && jobs_.empty()));
+  ASSERT(round_.is_posted || (active_.empty() && jobs_.empty()));
   for (const auto& [partition, hosted] : hosted_) {
     ASSERT(hosted.written_in <= syncs_.stored() + 1);
     ASSERT(!hosted.listed || std::ranges::count(active_, partition) > 0);

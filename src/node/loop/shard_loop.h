@@ -27,6 +27,7 @@
 #include "node/loop/pending_batch.h"
 #include "node/loop/record_cache.h"
 #include "node/loop/replica_work.h"
+#include "node/loop/sleepers.h"
 #include "node/loop/sync_queue.h"
 #include "node/loop/timers.h"
 #include "replica/replica.h"
@@ -105,6 +106,9 @@ class ShardLoop {
   // The partition must be hosted, and the message of its generation(). If the inbox is full, the
   // message is dropped: its sender repeats what matters.
   void receive(PartitionId partition, NodeId from, env::Lane lane, Bytes message);
+  // Handles the message at once if a sleeping replica expects it. Otherwise returns false.
+  bool receive_asleep(NodeId from, const wire::FramePart& part, Time now);
+  std::size_t sleepers() const { return sleepers_.size(); }
   void cancel(PartitionId partition, RequestId request);
   void observe(topology::ViewPtr view);
   void schedule_round();
@@ -132,7 +136,8 @@ class ShardLoop {
     Inbox<PeerMessage> messages;
     Inbox<Request> requests;
     std::vector<RequestId> cancels;
-    topology::ViewPtr new_view;  // not yet passed to the replica
+    topology::ViewPtr new_view;    // not yet passed to the replica
+    std::unique_ptr<Sleep> slept;  // has ended, but the replica does not know yet
     // The newest batch with writes of this replica. The one being filled is syncs_.stored() + 1.
     std::uint64_t written_in = 0;
     bool due = false;      // for a tick
@@ -144,6 +149,8 @@ class ShardLoop {
   void activate(PartitionId partition, Hosted& hosted);
   void round();
   void mark_due(Time now);
+  void put_to_sleep(std::span<const ReplicaWork> works, const Turn::Inputs& inputs);
+  void tick_sleepers(Time now);
   std::vector<ReplicaWork> take_works(std::vector<PartitionId> active);
   ReplicaWork take_work(PartitionId partition, Hosted& hosted);
   bool run_on_shards(std::span<ReplicaWork> works, const Turn::Inputs& inputs);
@@ -180,14 +187,17 @@ class ShardLoop {
   std::map<PartitionId, Hosted> hosted_;
   std::vector<PartitionId> active_;  // have something to do in the next round
   Timers timers_;
+  Sleepers sleepers_;
   CommitGate gate_;
   std::vector<Job> jobs_;
   SyncQueue syncs_;
   topology::ViewPtr view_;
   TurnOutput output_;     // kept from round to round, while the store refuses the batch
   PendingBatch pending_;  // decides about output_.batch
-  bool round_posted_ = false;
-  bool in_round_ = false;
+  struct {
+    bool is_posted = false;
+    bool is_running = false;
+  } round_;
   LoopCounters counters_;
 };
 

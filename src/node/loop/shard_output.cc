@@ -122,7 +122,7 @@ bool ShardLoop::store() {
 }
 
 env::Reader& ShardLoop::reader() {
-  ASSERT(!in_round_);  // a Turn may be reading the batch
+  ASSERT(!round_.is_running);  // a Turn may be reading the batch
   if (!pending_.has_failed()) store();
   return cache_;
 }

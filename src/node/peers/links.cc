@@ -65,7 +65,9 @@ void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
   }
   map_.note_epoch(*from, decoded->epoch);
   pull_map();
+  const Time now = loop_.now().steady;
   for (wire::FramePart& part : decoded->parts) {
+    if (lane == env::Lane::control && loop_.receive_asleep(*from, part, now)) continue;
     if (part.partition == PartitionId()) {
       on_node_message(connection, *from, part.message);
     } else if (loop_.hosts(part.partition) && loop_.generation(part.partition) != part.generation) {
