@@ -116,6 +116,7 @@ Reply run(const Invocation& invocation, const Context& context) {
   if (invocation.fixed_reply) return *invocation.fixed_reply;
   if ((invocation.flags & (Command::writes | Command::is_script)) == Command::writes)
     context.effects.has_written = true;
+  if ((invocation.flags & Command::is_blind) == 0) context.draft.await_keys(invocation.keys);
   return reply_of(invocation.command->run(Call{context, invocation.words}));
 }
 

@@ -21,9 +21,12 @@ struct Publication {
   NodeId to{};  // none: all other nodes
 };
 
+struct ScriptRuntime;
+
 // What the session lends to a job, as far as its commands need it.
 struct Services {
   Cursors* cursors = nullptr;
+  ScriptRuntime* scripts = nullptr;
   KeyspaceId keyspace{};
   std::function<bool(const Bytes& key)> is_in_partition{};  // empty: none is chosen yet
   // Checks a PUBLISH, and returns the number of its receivers.

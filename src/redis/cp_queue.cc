@@ -49,6 +49,16 @@ bool uses_several_partitions(Draft& draft) {
   return std::ranges::adjacent_find(draft.entries(), std::not_equal_to(), partition) != draft.entries().end();
 }
 
+// A prefetcher finds one miss at a time, and an ordinary run all that do not depend on each other.
+// So ordinary runs go on beside it, but take only a fixed share of the time.
+Duration pause_after(const GroupRun& run, Draft& draft) {
+  constexpr int share = 4;
+  constexpr Duration per_key = std::chrono::microseconds(2);
+  constexpr Duration per_row = std::chrono::nanoseconds(100);
+  return share *
+         (run.script_time + per_key * std::ssize(draft.entries()) + per_row * static_cast<std::int64_t>(run.visited));
+}
+
 std::uint64_t new_ticket(Shared& shared) {
   constexpr std::uint64_t per_millisecond = 1U << 16U;
   const auto now = static_cast<std::uint64_t>(shared.store.now().wall.time_since_epoch().count());
@@ -139,7 +149,7 @@ std::vector<Job> CpQueue::take_group() {
   for (std::size_t bytes = 0; !waiting_.empty() && jobs.size() < jobs_max; waiting_.pop_front()) {
     Job& job = waiting_.front();
     footprint.add(job);
-    bytes += job.bytes;
+    bytes += job.bytes - job.source_bytes;
     if (!jobs.empty() && (job.hold.runs_alone || footprint.operations() > operations_max || bytes > group_bytes_soft))
       break;
     jobs.push_back(std::move(job));
@@ -189,13 +199,16 @@ bool CpQueue::may_be_of_one_key(const Response& refusal) const {
 
 void CpQueue::run(Group& group) {
   Draft draft(group.snapshot);
-  const bool has_ended = group.run(draft, waiters_);
+  const bool has_ended = group.run(draft, waiters_, group.last);
+  ++group.runs;
   const bool has_misses = group.snapshot.misses() > 0;
-  defer(group.jobs, std::max<std::size_t>(group.results.size(), 1));
+  defer(group, std::max<std::size_t>(group.last.results.size(), 1));
+  if (!has_misses) group.prefetcher.reset();
   if (!has_ended && !has_misses) return run(group);
   if (has_misses) {
     // Nothing can be added to a read whose locks are gone.
     if (!group.has_read && !group.snapshot.items().empty()) return on_conflict(group);
+    group.next_run = store_.now().steady + pause_after(group.last, draft);
     if (group.is_bulk) likely_keys_.clear();
     for (const auto& [key, entry] : draft.entries()) likely_keys_.push_back(key);
     return group.is_bulk ? read(group) : on_conflict(group);
@@ -210,7 +223,7 @@ void CpQueue::run(Group& group) {
 
 void CpQueue::commit(Group& group, Operands txn) {
   ASSERT(group.snapshot.misses() == 0);
-  ASSERT(std::ranges::none_of(group.results, &JobRun::was_stopped));
+  ASSERT(std::ranges::none_of(group.last.results, &JobRun::was_stopped));
   const auto write = std::ranges::find_if(txn.then_steps, [](const Step& step) { return step.verb != Verb::get; });
   const bool writes = write != txn.then_steps.end();
   ASSERT(writes ? options_.takes_writes : options_.spans);
@@ -244,6 +257,9 @@ void CpQueue::on_txn(Group& group, OpId* op, const Response& response) {
 }
 
 void CpQueue::on_conflict(Group& group) {
+  if (group.prefetcher) {
+    for (const auto& [key, entry] : group.prefetcher->draft().entries()) likely_keys_.push_back(key);
+  }
   // Far from the leader, or with two phases, a claim must outlast the next attempt. Few attempts
   // fit into a command's time, so a slow one counts twice.
   const bool may_be_slow = options_.spans || topology::has_regions(*shared_.catalog);
@@ -269,7 +285,7 @@ void CpQueue::on_refusal(Group& group, const Response& response) {
   const bool may_split = response.outcome == Outcome::not_done && is_of_one_job;
   if (may_split && group.jobs.size() > 1) {
     run_alone_ = group.jobs.size();
-  } else if (may_split && !group.served.empty() && !serves_few_) {
+  } else if (may_split && !group.last.served.empty() && !serves_few_) {
     run_alone_ = std::max<std::size_t>(run_alone_, 1);
     serves_few_ = true;
   } else if (response.outcome == Outcome::unknown || is_final) {
@@ -290,6 +306,7 @@ void CpQueue::hold(Group& group, const Reply& refusal) {
 }
 
 Group CpQueue::close(Group& group) {
+  group.prefetcher.reset();
   Group closed = std::exchange(group, {});
   open_.remove_if([&](const Group& each) { return &each == &group; });
   for (const Job& job : closed.jobs) open_sessions_.erase(job.session);
@@ -299,13 +316,13 @@ Group CpQueue::close(Group& group) {
 // The keys that the group has read were still unchanged at `revision`.
 void CpQueue::finish(Group& group, Revision revision) {
   Group closed = close(group);
-  ASSERT(closed.results.size() == closed.jobs.size());
-  if (closed.served.size() < closed.served_max) {
-    for (const Bytes& key : closed.awaited) waiters_.note_checked(key, revision);
+  ASSERT(closed.last.results.size() == closed.jobs.size());
+  if (closed.last.served.size() < closed.served_max) {
+    for (const Bytes& key : closed.last.awaited) waiters_.note_checked(key, revision);
   }
-  waiters_.finish(std::move(closed.served));
+  waiters_.finish(std::move(closed.last.served));
   for (std::size_t i = 0; i < closed.jobs.size(); ++i) {
-    JobRun& result = closed.results[i];
+    JobRun& result = closed.last.results[i];
     result.must_wait ? waiters_.add(std::move(closed.jobs[i]), std::move(result.effects), revision)
                      : closed.jobs[i].finish(std::move(result));
   }
@@ -315,15 +332,16 @@ void CpQueue::finish(Group& group, Revision revision) {
 
 void CpQueue::finish_with(Group& group, const Reply& reply) {
   const JobRun result{.reply = EncodedReply(encode(reply, Protocol::resp2))};
-  group.results.assign(group.jobs.size(), result);
-  for (auto& [number, served] : group.served) served = result;
-  group.awaited.clear();
+  group.last.results.assign(group.jobs.size(), result);
+  for (auto& [number, served] : group.last.served) served = result;
+  group.last.awaited.clear();
   finish(group, Revision());
 }
 
 // Moves the jobs after the first `kept` to the front of the queue.
-void CpQueue::defer(std::vector<Job>& jobs, std::size_t kept) {
-  for (; jobs.size() > kept; jobs.pop_back()) {
+void CpQueue::defer(Group& group, std::size_t kept) {
+  if (group.prefetcher && group.prefetcher->jobs_done() >= kept) group.prefetcher.reset();
+  for (std::vector<Job>& jobs = group.jobs; jobs.size() > kept; jobs.pop_back()) {
     may_overlap_ = false;
     open_sessions_.erase(jobs.back().session);
     waiting_.push_front(std::move(jobs.back()));
@@ -332,7 +350,7 @@ void CpQueue::defer(std::vector<Job>& jobs, std::size_t kept) {
 
 // Nothing was changed. The jobs that still have time get another try.
 void CpQueue::put_back(Group& group, const Reply& to_the_late) {
-  defer(group.jobs, 0);
+  defer(group, 0);
   close(group);
   for (; !waiting_.empty() && waiting_.front().deadline <= store_.now().steady; waiting_.pop_front()) {
     waiting_.front().finish(to_the_late);

@@ -63,7 +63,7 @@ class CpQueue {
   void run(Group& group);
   void commit(Group& group, Operands txn);
   void on_txn(Group& group, OpId* op, const Response& response);
-  void defer(std::vector<Job>& jobs, std::size_t kept);
+  void defer(Group& group, std::size_t kept);
   // These destroy the group.
   void on_conflict(Group& group);
   void on_refusal(Group& group, const Response& response);
@@ -81,6 +81,7 @@ class CpQueue {
   void read(Group& group);
   Request read_of(const Snapshot::Part& part, const Group& group) const;
   void on_reads(Group& group);
+  bool prefetch(Group& group);
 
   const Options options_;
   StoreCalls& store_;

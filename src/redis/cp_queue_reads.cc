@@ -11,6 +11,11 @@ namespace {
 
 // Includes the run that asked for the read.
 constexpr Duration prompt_read_max = 2 * script_time_max;
+// Enough for a few keys that name each other, and for the descent of their trees.
+constexpr std::size_t runs_before_prefetching = 8;
+constexpr Duration shared_prefetching_max = std::chrono::milliseconds(100);
+
+bool has_many_commands(const Job& job) { return !job.scripts.empty() || job.invocations.size() > untimed_commands_max; }
 
 // True if one job has used most of its time for reads that were all answered promptly. A retry
 // would end in the same way.
@@ -46,7 +51,7 @@ void CpQueue::read(Group& group) {
                       refuse({}, Code::too_large, fmt::format("a command can read at most {} bytes", read_bytes_max)));
   const Time now = store_.now().steady;
   if (group.has_read && first.deadline <= now) {
-    if (group.served.empty() && is_too_long(group, now - group_began_))
+    if (group.last.served.empty() && is_too_long(group, now - group_began_))
       return finish_with(group,
                          Reply::error(first.stopped(
                              "it needs too many reads, one after another; work on fewer keys or elements at a time")));
@@ -104,7 +109,22 @@ void CpQueue::on_reads(Group& group) {
     }
     if (!group.snapshot.take(partition, results, response.receipt.index.value())) return on_conflict(group);
   }
-  group.snapshot.misses() > 0 ? read(group) : run(group);
+  group.snapshot.misses() > 0 || prefetch(group) ? read(group) : run(group);
+}
+
+// Returns true if it has found misses, and false if an ordinary run is due.
+bool CpQueue::prefetch(Group& group) {
+  if (group.runs < runs_before_prefetching) return false;
+  if (!group.prefetcher && shared_.prefetchers < prefetchers_max && std::ranges::any_of(group.jobs, has_many_commands))
+    group.prefetcher = std::make_unique<Prefetcher>(group, waiters_, shared_.prefetchers);
+  const Time now = store_.now().steady;
+  // A long job must not use up the time of those before it.
+  if (!group.prefetcher || now - group_began_ > shared_prefetching_max) defer(group, (group.jobs.size() + 1) / 2);
+  if (!group.prefetcher || now >= group.next_run) return false;
+  if (group.prefetcher->find_misses()) return true;
+  defer(group, std::max<std::size_t>(group.prefetcher->jobs_done(), 1));
+  group.prefetcher.reset();
+  return false;
 }
 
 }  // namespace rift::redis

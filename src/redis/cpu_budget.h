@@ -8,9 +8,17 @@
 
 namespace rift::redis {
 
+inline Duration thread_cpu_time() {
+  timespec time{};
+  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+}
+
 class CpuBudget {
  public:
-  explicit CpuBudget(Duration amount) : end_(used() + amount), not_before_(Clock::now() + amount) {}
+  // `excused` is a running total of the thread's time that does not count.
+  explicit CpuBudget(Duration amount, const Duration* excused = nullptr)
+      : excused_(excused), end_(used() + amount), not_before_(Clock::now() + amount) {}
 
   Duration left() const { return end_ - used(); }
   // Cheap: it makes the system call only once that much time has passed.
@@ -22,12 +30,9 @@ class CpuBudget {
 
  private:
   using Clock = std::chrono::steady_clock;
-  static Duration used() {
-    timespec time{};
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-    return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
-  }
+  Duration used() const { return thread_cpu_time() - (excused_ != nullptr ? *excused_ : Duration()); }
 
+  const Duration* excused_;
   Duration end_;
   Clock::time_point not_before_;
 };

@@ -16,9 +16,38 @@ rows::Tree tree_of(std::vector<Row> all) {
 
 }  // namespace
 
+bool Draft::await_misses() {
+  if (fiber_ == nullptr || is_abandoned_ || snapshot_.misses() == 0) return false;
+  const Duration before = thread_cpu_time();
+  fiber_->suspend();
+  suspended_ += thread_cpu_time() - before;
+  return !is_abandoned_;
+}
+
+void Draft::await_keys(std::span<const Bytes> keys) {
+  if (fiber_ == nullptr || is_abandoned_ || keys.size() < 2) return;
+  for (const Bytes& key : keys) {
+    if (!entries_.contains(key)) snapshot_.find(key);
+  }
+  await_misses();
+}
+
+const Item* Draft::find(const Bytes& key) {
+  if (is_abandoned_) return nullptr;
+  const Item* item = snapshot_.find(key);
+  return item == nullptr && await_misses() ? snapshot_.find(key) : item;
+}
+
+Result<const rows::Page*> Draft::page(PartitionId partition, std::uint64_t tree, const rows::Link& link) {
+  if (is_abandoned_) return fail(Code::not_ready, "the run is abandoned");
+  auto found = snapshot_.page(partition, tree, link);
+  if (!found && !gathers_pages_ && await_misses()) return snapshot_.page(partition, tree, link);
+  return found;
+}
+
 Draft::Entry& Draft::at(const Bytes& key) {
   const auto [found, is_new] = entries_.try_emplace(key);
-  if (const Item* item = is_new ? snapshot_.find(key) : nullptr) load(*item, found->second);
+  if (const Item* item = is_new ? find(key) : nullptr) load(*item, found->second);
   return found->second;
 }
 
@@ -39,7 +68,7 @@ void Draft::load(const Item& item, Entry& entry) {
   entry.rows_of = item.key;
   entry.tree = {std::move(*head),
                 [this, partition = snapshot_.partition_of(item.key)](std::uint64_t tree, const rows::Link& link) {
-                  return snapshot_.page(partition, tree, link);
+                  return page(partition, tree, link);
                 }};
 }
 
@@ -92,15 +121,24 @@ bool Draft::set_ttl(const Bytes& key, Duration ttl) {
   return true;
 }
 
-// The snapshot has noted each failure of the tree as a miss.
+// The snapshot notes each failure of the tree as a miss.
+bool Elements::try_read(Span span, std::vector<Row>& found) const {
+  const bool was_complete = draft_.snapshot_.misses() == 0;
+  draft_.gathers_pages_ = true;
+  const bool has_all = entry_.tree.read(span.begin, span.end, found).has_value();
+  if (!has_all && was_complete && span.size() <= short_read_rows_max) {
+    const std::size_t ahead = draft_.snapshot_.rows_to_read_ahead();
+    static_cast<void>(entry_.tree.read(span.begin - std::min(span.begin, ahead), span.end + ahead, found));
+  }
+  draft_.gathers_pages_ = false;
+  return has_all;
+}
+
 std::vector<Row> Elements::read(Span span) const {
   std::vector<Row> found;
   if (is_lost_ || !draft_.visit(span.size())) return {};
-  if (const bool was_complete = draft_.snapshot_.misses() == 0; !entry_.tree.read(span.begin, span.end, found)) {
-    const std::size_t ahead =
-        was_complete && span.size() <= short_read_rows_max ? draft_.snapshot_.rows_to_read_ahead() : 0;
-    static_cast<void>(entry_.tree.read(span.begin - std::min(span.begin, ahead), span.end + ahead, found));
-    return {};
+  for (; !try_read(span, found); found.clear()) {
+    if (!draft_.await_misses()) return {};
   }
   std::size_t large = 0;
   for (const Row& row : found) large += (row.name.size() + row.value.size()) / bytes_per_visit;

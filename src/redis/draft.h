@@ -3,11 +3,14 @@
 //
 // What the snapshot lacks looks absent: a key, or some rows of a collection. The run goes on, to
 // find further misses, and is then thrown away. So a command must end, whatever it reads.
+// Only the draft of a Prefetcher suspends its run instead, until the snapshot has the data.
 #pragma once
 
 #include <map>
 #include <optional>
 
+#include "redis/cpu_budget.h"
+#include "redis/fiber.h"
 #include "redis/snapshot.h"
 #include "redis/value.h"
 #include "redis/words.h"
@@ -34,7 +37,8 @@ class Draft {
     const Item* read = nullptr;  // null: the key was replaced without being read
   };
 
-  explicit Draft(Snapshot& snapshot) : snapshot_(snapshot) {}
+  // With a fiber, the draft belongs to a Prefetcher, and commands must run on that fiber.
+  explicit Draft(Snapshot& snapshot, Fiber* fiber = nullptr) : snapshot_(snapshot), fiber_(fiber) {}
   Snapshot& snapshot() { return snapshot_; }
   std::map<Bytes, Entry>& entries() { return entries_; }
 
@@ -55,17 +59,33 @@ class Draft {
   // The keys of the collections that have changed since the last call, in that order.
   std::vector<Bytes> take_fed() { return std::exchange(fed_, {}); }
   // Counts rows that a job visits. Beyond visited_rows_max it returns false, which stops the job.
-  bool visit(std::size_t count) { return (visited_ += count) <= visited_rows_max; }
+  bool visit(std::size_t count) { return (visited_ += count) <= visited_rows_max && !is_abandoned_; }
   std::size_t take_visited() { return std::exchange(visited_, 0); }
+  // A budget that does not run while the run is suspended.
+  CpuBudget cpu_budget(Duration amount) const { return CpuBudget(amount, &suspended_); }
+
+  bool only_prefetches() const { return fiber_ != nullptr; }
+  // If it only prefetches, asks for these keys in one read.
+  void await_keys(std::span<const Bytes> keys);
+  // Stops each job from now on, and asks the snapshot for nothing more.
+  void abandon() { is_abandoned_ = true; }
 
  private:
   friend class Elements;
+  // Returns true if the run was suspended, and the misses have been read since.
+  bool await_misses();
+  const Item* find(const Bytes& key);
+  Result<const rows::Page*> page(PartitionId partition, std::uint64_t tree, const rows::Link& link);
   void load(const Item& item, Entry& entry);
 
   Snapshot& snapshot_;
   std::map<Bytes, Entry> entries_;
   std::vector<Bytes> fed_;
   std::size_t visited_ = 0;
+  Fiber* fiber_;
+  Duration suspended_{};        // the thread's CPU time meanwhile
+  bool gathers_pages_ = false;  // several will be awaited together
+  bool is_abandoned_ = false;
 };
 
 // The rows of one collection in a Draft. The first row creates the key, and the last one takes it
@@ -91,6 +111,7 @@ class Elements {
 
  private:
   std::pair<Span, std::optional<Row>> locate(ByteView name) const;
+  bool try_read(Span span, std::vector<Row>& found) const;
 
   Draft& draft_;
   Bytes key_;

@@ -33,6 +33,8 @@ class Gateway {
   Output advance(const Now& now);
   // For tests and the simulator, after advance().
   void check_invariants() const;
+  const ScriptWork& script_work() const { return shared_.script_runtime.work; }
+  std::size_t prefetchers() const { return shared_.prefetchers; }
 
  private:
   Shared shared_;

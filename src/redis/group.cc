@@ -9,7 +9,6 @@ namespace {
 constexpr std::size_t group_rows_soft = 100'000;
 constexpr Duration group_script_time_soft = std::chrono::milliseconds(20);
 constexpr std::size_t group_reply_bytes_soft = read_bytes_max;
-constexpr std::size_t runs_before_halving = 8;
 
 std::vector<Bytes> awaited_in(const Snapshot& snapshot, const Waiters& waiters) {
   std::vector<Bytes> keys;
@@ -21,17 +20,16 @@ std::vector<Bytes> awaited_in(const Snapshot& snapshot, const Waiters& waiters) 
 
 }  // namespace
 
-bool Group::run(Draft& draft, Waiters& waiters) {
-  results.clear();
-  served.clear();
+bool Group::run(Draft& draft, Waiters& waiters, GroupRun& into) {
+  into = {};
   Rng random(seed);
-  std::size_t visited = 0;
   const auto run_job = [&](Job& job, const Bytes& ready_key) {
     JobRun result = job.run(draft, random, now, ready_key);
-    visited += draft.take_visited();
+    into.script_time += script_time_max - result.effects.script_time_left;
+    into.visited += draft.take_visited();
     return result;
   };
-  const Waiters::Serving serving{run_job, draft, served, served_max};
+  const Waiters::Serving serving{run_job, draft, into.served, served_max};
   // A BLMOVE that is served feeds another key.
   const auto serve_fed = [&] {
     for (auto keys = draft.take_fed(); !keys.empty(); keys = draft.take_fed()) {
@@ -41,24 +39,42 @@ bool Group::run(Draft& draft, Waiters& waiters) {
     }
     return true;
   };
-  awaited = awaited_in(snapshot, waiters);
-  if (!waiters.serve_found(awaited, serving) || !serve_fed()) return false;
-  const std::size_t jobs_max = ++runs > runs_before_halving ? (jobs.size() + 1) / 2 : jobs.size();
-  Duration script_time{};
+  into.awaited = awaited_in(snapshot, waiters);
+  if (!waiters.serve_found(into.awaited, serving) || !serve_fed()) return false;
   std::size_t reply_bytes = 0;
   bool has_waiter = false;  // it must be among the waiters before a later job feeds its key
-  for (Job& job : std::span(jobs).first(jobs_max)) {
+  // Later jobs may leave the group while this run is suspended.
+  while (into.results.size() < jobs.size()) {
+    Job& job = jobs[into.results.size()];
     if (has_waiter && (!job.blocks() || job.invocations.front().command->keys == Command::Keys::two)) break;
-    const JobRun& result = results.emplace_back(run_job(job, {}));
+    const JobRun& result = into.results.emplace_back(run_job(job, {}));
     if (result.was_stopped || !serve_fed()) return false;
     has_waiter = has_waiter || result.must_wait;
-    script_time += script_time_max - result.effects.script_time_left;
     reply_bytes += result.encoded_bytes;
-    if (job.reads &&
-        (visited > group_rows_soft || reply_bytes > group_reply_bytes_soft || script_time > group_script_time_soft))
+    if (job.reads && (into.visited > group_rows_soft || reply_bytes > group_reply_bytes_soft ||
+                      into.script_time > group_script_time_soft))
       break;
   }
   return true;
+}
+
+Prefetcher::Prefetcher(Group& group, Waiters& waiters, std::size_t& count)
+    : count_(count),
+      fiber_([this, &group, &waiters] { group.run(draft_, waiters, run_); }),
+      draft_(group.snapshot, &fiber_) {
+  ++count_;
+}
+
+Prefetcher::~Prefetcher() {
+  draft_.abandon();
+  if (fiber_.is_suspended()) fiber_.resume();
+  --count_;
+}
+
+bool Prefetcher::find_misses() {
+  ASSERT(draft_.snapshot().misses() == 0);
+  fiber_.resume();
+  return fiber_.is_suspended();
 }
 
 }  // namespace rift::redis

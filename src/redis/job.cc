@@ -36,7 +36,7 @@ std::size_t text_bytes(const Reply& reply) {
 // names the limit, and overloaded.
 Result<bool> run_invocations(const Job& job, Context context, std::string& out) {
   Boxed<CpuBudget> time;
-  if (job.invocations.size() > untimed_commands_max) time = CpuBudget(multi_time_max);
+  if (job.invocations.size() > untimed_commands_max) time = context.draft.cpu_budget(multi_time_max);
   bool must_wait = false;
   for (std::size_t i = 0; i < job.invocations.size(); ++i) {
     if (time && time->is_spent())
@@ -69,7 +69,10 @@ void Job::add(Invocation invocation) {
   reads = reads || (invocation.command->keys != Command::Keys::none && (invocation.flags & Command::is_blind) == 0);
   reads_ttl = reads_ttl || (invocation.flags & Command::reads_ttl) != 0;
   bytes += bytes_of(invocation.words);
-  if (is_script && !scripts.insert(invocation.words[1].data()).second) bytes -= invocation.words[1].size();
+  if (is_script) {
+    const Bytes& source = invocation.words[1];
+    scripts.insert(source.data()).second ? source_bytes += source.size() : bytes -= source.size();
+  }
   invocations.push_back(std::move(invocation));
 }
 
@@ -87,6 +90,11 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
   std::string out = is_exec ? fmt::format("*{}\r\n", invocations.size()) : "";
   const auto must_wait = run_invocations(*this, {draft, random, now, services, result.effects, ready_key}, out);
   result.encoded_bytes = out.size();
+  if (draft.only_prefetches()) {
+    result.must_wait = must_wait && *must_wait;
+    result.was_stopped = !must_wait;
+    return result;
+  }
   if (must_wait) {
     result.must_wait = *must_wait;
     result.reply = {std::move(out), *budget};
@@ -99,6 +107,7 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
   if (!refusal.empty() && lacks_room) budget->count_refusal();
   return {.reply = EncodedReply(encode(Reply::error(why), protocol)),
           .encoded_bytes = out.capacity(),
+          .effects = {.script_time_left = result.effects.script_time_left},
           .was_stopped = writes || !scripts.empty()};
 }
 

@@ -42,6 +42,7 @@ struct Job {
   bool reads_ttl = false;
   std::set<const char*> scripts{};  // their sources, which EVALSHA shares
   std::size_t bytes = 0;
+  std::size_t source_bytes = 0;  // of `bytes`
 
   std::string refusal{};  // the error with which an earlier run was stopped
   // See Holds.
@@ -56,7 +57,8 @@ struct Job {
   void watch(std::map<Bytes, Revision> revisions);
   bool blocks() const { return !is_exec && !invocations.empty() && (invocations[0].flags & Command::blocks) != 0; }
   // A job whose reply cannot be delivered whole is stopped, because it may remove what it returns.
-  // `ready_key` is for a blocked command, which then ignores its other keys.
+  // `ready_key` is for a blocked command, which then ignores its other keys. A run that only
+  // prefetches gives no reply, and leaves the job as it was.
   JobRun run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key = {});
   // The error for a job that has exceeded a fixed limit.
   std::string stopped(const std::string& why) const;

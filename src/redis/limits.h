@@ -40,7 +40,9 @@ constexpr Duration multi_time_max = std::chrono::seconds(1);
 
 constexpr std::size_t script_memory_bytes_max = 16 * limits::mebi;
 constexpr Duration script_time_max = std::chrono::milliseconds(250);
-constexpr std::size_t cached_script_bytes_max = 16 * limits::mebi;  // per node
+constexpr std::size_t cached_script_bytes_max = 16 * limits::mebi;    // per node
+constexpr std::size_t idle_interpreter_bytes_max = 4 * limits::mebi;  // compiled code and garbage
+constexpr std::size_t prefetchers_max = 16;                           // per node
 
 constexpr std::size_t cursors_max = 4096;           // unfinished SCANs per node
 constexpr std::size_t counted_keys_max = 1000'000;  // by KEYS and DBSIZE

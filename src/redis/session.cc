@@ -179,6 +179,7 @@ Result<bool> Session::begin_job(Job job) {
   // keys, the queue sees to that.
   if (!job.scripts.empty() && job.keys.empty()) slot.weight = weight_max;
   if (!job.scripts.empty() || job.is_exec) job.services = channel_services();
+  job.services.scripts = &shared_.script_runtime;
   if (job.keys.empty() && !job.scripts.empty() && !replies_.empty()) return false;
   if (job.keys.empty() && run_without_keys(job, slot)) return true;
   const topology::Keyspace& chosen = *TRY(keyspace(job.writes ? access::Role::write : access::Role::read));

@@ -12,6 +12,7 @@
 #include "redis/claims.h"
 #include "redis/cp_queue.h"
 #include "redis/hot_keys.h"
+#include "redis/lua/interpreter.h"
 #include "redis/script_cache.h"
 #include "redis/walks.h"
 
@@ -35,13 +36,14 @@ struct Shared {
   access::Gate gate;
   const ReplyOptions replies;
   StoreCalls store;
-  std::map<CpQueue::Options, CpQueue> queues;
   HotKeys hot_keys;
   PageCache pages;
   Claims claims;
   Cursors cursors{random};
   Walks walks{store, cursors, *replies.budget};
   ScriptCache scripts;
+  ScriptRuntime script_runtime;
+  std::size_t prefetchers = 0;
   std::shared_ptr<const topology::Catalog> catalog;  // null: the node is in no cluster yet
   std::vector<NodeId> older_members;                 // they cannot apply our txns
   bool has_bulk = false;                             // all members know bulk requests
@@ -56,6 +58,9 @@ struct Shared {
   std::vector<SessionId> awake;  // sessions that have something to do
   std::map<SessionId, Session*> sessions;
   std::uint64_t commands = 0;
+
+  // Destroyed first: a suspended run uses the other members while it ends.
+  std::map<CpQueue::Options, CpQueue> queues;
 };
 
 }  // namespace rift::redis

@@ -1,5 +1,6 @@
-// The Lua code that runs before each script. Loops written in Lua count towards the limits of time
-// and memory, so it replaces the library functions whose loops in C could run for long.
+// The Lua code that prepares an interpreter. Loops written in Lua count towards the limits of time
+// and memory, so it replaces the library functions whose loops in C could run for long. Its
+// functions serve many scripts, so they must keep no state between calls.
 #pragma once
 
 #include "base/bytes.h"
@@ -17,7 +18,7 @@ local function keep(library, names)
   for name in pairs(library) do if not kept[name] then library[name] = nil end end
 end
 keep(table, 'concat getn insert maxn remove sort')
-keep(_G, [[_G _VERSION ARGV KEYS assert error getmetatable ipairs math next pairs pcall rawequal
+keep(_G, [[_G _VERSION assert error getmetatable ipairs math next pairs pcall rawequal
            rawget rawset redis select setmetatable string table tonumber tostring type unpack]])
 keep(string, 'byte char format len lower rep reverse sub upper')
 

@@ -1,5 +1,5 @@
-// EVAL: runs a Lua script in a new interpreter, without anything that reaches files, loads code, or
-// cannot be interrupted.
+// EVAL: runs a Lua script, without anything that reaches files, loads code, or cannot be
+// interrupted.
 #include "redis/lua/script.h"
 
 extern "C" {
@@ -9,7 +9,6 @@ extern "C" {
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <memory>
 
 #include <fmt/format.h>
@@ -17,6 +16,7 @@ extern "C" {
 #include "base/text.h"
 #include "redis/command.h"
 #include "redis/limits.h"
+#include "redis/lua/interpreter.h"
 #include "redis/lua/shebang.h"
 
 namespace rift::redis {
@@ -26,18 +26,6 @@ constexpr int instructions_between_looks = 100;
 constexpr int depth_max = 16;  // of the tables that a script returns
 // After a miss, the script runs on only to find more of them.
 constexpr std::size_t idle_calls_max = 64;
-
-void* allocate(void* owner, void* block, std::size_t old_size, std::size_t size) {
-  Script& script = *static_cast<Script*>(owner);
-  if (size > old_size && size - old_size > script_memory_bytes_max - script.memory) {
-    script.is_over_limit = true;
-    return nullptr;
-  }
-  script.memory += size - old_size;
-  if (size != 0) return std::realloc(block, size);
-  std::free(block);
-  return nullptr;
-}
 
 void push_text(lua_State* lua, ByteView text) { lua_pushlstring(lua, text.data(), text.size()); }
 
@@ -158,6 +146,7 @@ Result<Reply> run_command(lua_State* lua) {
                                      " is not in the script's partition; give all keys the same {tag}");
   }
   const std::size_t misses = call.draft.snapshot().misses();
+  ++call.services.scripts->work.commands;
   Context inner = static_cast<const Context&>(call);
   inner.is_in_script = true;
   Reply reply = run(invocation, inner);
@@ -176,31 +165,25 @@ int call_command(lua_State* lua) {
   return raises && script.pushed.kind == Reply::Kind::error ? lua_error(lua) : 1;
 }
 
-// Compiling can take long too, so the compiler gets the source in pieces.
-const char* read_piece(lua_State* lua, void* source, std::size_t* size) {
-  constexpr std::size_t piece_bytes = 1024;
-  check_limits(lua);
-  ByteView& rest = *static_cast<ByteView*>(source);
-  const ByteView piece = rest.substr(0, piece_bytes);
-  rest.remove_prefix(piece.size());
-  *size = piece.size();
-  return piece.data();
+void open_globals(lua_State* lua) {
+  const std::array<luaL_Reg, 3> functions{{{"call", call_command<true>}, {"pcall", call_command<false>}, {}}};
+  luaL_register(lua, "redis", functions.data());
+  lua_pop(lua, 1);
+  open_libraries(lua);
+  Interpreter::of(lua).remember_globals();
 }
 
 int run_script(lua_State* lua) {
   Script& script = script_of(lua);
-  if (lua_load(lua, read_piece, &script.source, "@user_script") != 0) lua_error(lua);
+  Interpreter::of(lua).push_compiled_script();
   if (script.call == nullptr) return 0;
-  const std::array<luaL_Reg, 3> functions{{{"call", call_command<true>}, {"pcall", call_command<false>}, {}}};
-  luaL_register(lua, "redis", functions.data());
-  lua_pop(lua, 1);
+  if (!Interpreter::of(lua).has_globals()) open_globals(lua);
   script.pushed = Reply::bulks(script.keys);
   push_reply(lua, script.pushed);
   lua_setglobal(lua, "KEYS");
   script.pushed = Reply::bulks(script.call->from(3 + script.keys.size()));
   push_reply(lua, script.pushed);
   lua_setglobal(lua, "ARGV");
-  open_libraries(lua);
   lua_sethook(
       lua, [](lua_State* running, lua_Debug*) { check_limits(running); }, LUA_MASKCOUNT, instructions_between_looks);
   lua_call(lua, 0, 1);
@@ -220,13 +203,15 @@ Reply to_error(lua_State* lua) {
   return Reply::error("ERR the script failed");
 }
 
-Reply interpret(Script& script) {
+Reply interpret(Script& script, ScriptRuntime& runtime) {
   // Lua does not check compiled code, so such code can leave the interpreter.
   if (script.source.starts_with(LUA_SIGNATURE[0]))
     return Reply::error("ERR a script must be source code, not Lua bytecode");
-  const std::unique_ptr<lua_State, void (*)(lua_State*)> lua(lua_newstate(allocate, &script), lua_close);
-  ASSERT(lua != nullptr);
-  return lua_cpcall(lua.get(), run_script, nullptr) == 0 ? std::move(script.reply) : to_error(lua.get());
+  auto interpreter = runtime.idle ? std::move(runtime.idle) : std::make_unique<Interpreter>();
+  lua_State* lua = interpreter->begin(script);
+  Reply reply = lua_cpcall(lua, run_script, nullptr) == 0 ? std::move(script.reply) : to_error(lua);
+  if (interpreter->end()) runtime.idle = std::move(interpreter);
+  return reply;
 }
 
 std::string exceeded_limit(Script& script) {
@@ -246,8 +231,9 @@ Result<Reply> eval(const Call& call) {
   Script script{.call = &call,
                 .source = call.words[1].view().substr(shebang.bytes),
                 .keys = call.from(3).first(keys),
-                .forbids_writes = shebang.forbids_writes};
-  Reply reply = interpret(script);
+                .forbids_writes = shebang.forbids_writes,
+                .budget = call.draft.cpu_budget(call.effects.script_time_left)};
+  Reply reply = interpret(script, *call.services.scripts);
   call.effects.script_time_left = script.budget.left();
   if (script.is_over_limit && call.effects.excess.empty())
     call.effects.excess = "it exceeded the limit of " + exceeded_limit(script);
@@ -265,11 +251,7 @@ constexpr auto script_table = std::to_array<Command>({
 
 }  // namespace
 
-Script& script_of(lua_State* lua) {
-  void* script = nullptr;
-  lua_getallocf(lua, &script);
-  return *static_cast<Script*>(script);
-}
+Script& script_of(lua_State* lua) { return Interpreter::of(lua).script(); }
 
 void check_limits(lua_State* lua) {
   Script& script = script_of(lua);
@@ -281,7 +263,8 @@ void check_limits(lua_State* lua) {
 Result<void> check_syntax(ByteView source) {
   const Shebang shebang = TRY(shebang_of(source));
   Script script{.source = source.substr(shebang.bytes)};
-  const Reply reply = interpret(script);
+  ScriptRuntime runtime;
+  const Reply reply = interpret(script, runtime);
   return reply.kind == Reply::Kind::error ? fail(Code::invalid, reply.text.to_string()) : Result<void>();
 }
 

@@ -18,8 +18,7 @@ struct Script {
   ByteView source{};
   std::span<const Bytes> keys{};
   bool forbids_writes = false;  // by its first line
-  CpuBudget budget{call != nullptr ? call->effects.script_time_left : script_time_max};
-  std::size_t memory = 0;
+  CpuBudget budget{script_time_max};
   std::size_t reply_bytes = 0;
   std::size_t idle_calls = 0;  // since the last one that added a miss to the snapshot
   bool is_over_limit = false;

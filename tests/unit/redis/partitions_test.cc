@@ -72,6 +72,17 @@ TEST_F(RedisAcrossPartitions, AReadNeverSeesHalfOfAWrite) {
   EXPECT_THAT(ask(a, "multi\nllen {x}list\nmget x y\nexec"), EndsWith(":10 *2 $1 1 $1 1"));
 }
 
+TEST_F(RedisAcrossPartitions, EachPartitionIsCheckedFromItsOwnRead) {
+  Bytes read_first;
+  intercept = [&](const Request& request) {
+    if (requests.size() == 1) read_first = request.key;
+    if (requests.size() == 2) change(read_first, "10");
+    return std::nullopt;
+  };
+  ask(a, "multi\nincr x\nincr y\nexec");
+  EXPECT_EQ(keys[read_first].value, Bytes("11"));
+}
+
 TEST_F(RedisAcrossPartitions, EachHomeHasItsOwnOperationIds) {
   EXPECT_EQ(ask(a, "mset x 1 z 1"), "+OK");
   EXPECT_EQ(ask(a, "mset y 1 z 1"), "+OK");
