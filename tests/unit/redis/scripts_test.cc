@@ -30,6 +30,7 @@ struct ScriptPort : Port {
   void delay_requests(Duration delay) {
     intercept = [this, delay](const Request&) {
       now.steady += delay;
+      most_prefetchers = std::max(most_prefetchers, gateway.prefetchers());
       return std::nullopt;
     };
   }
@@ -52,6 +53,7 @@ struct ScriptPort : Port {
   }
   const SessionId a = open();
   const SessionId b = open();
+  std::size_t most_prefetchers = 0;  // at a delayed request
 };
 
 struct RedisScripts : testing::Test, ScriptPort {};
@@ -135,9 +137,10 @@ TEST_F(RedisScripts, AChainThroughPagesCostsNoRunForEachPage) {
         port.ask(port.a, eval(fmt::format(
                              "for i = 0, {0} - 1 do redis.call({1}, (i + 37) % {0} .. (' '):rep(1000)) end", n, add)));
       const std::size_t before = port.commands();
+      port.delay_requests({});
       EXPECT_EQ(port.ask(port.a, eval(fmt::format("local at = 1 for i = 1, {} do at = {} + 0 end return at", n, step))),
                 ":1");
-      EXPECT_GT(port.requests.size(), 15U);
+      EXPECT_EQ(port.most_prefetchers, 1U);
       EXPECT_LT(port.commands() - before, 4 * n);
     }
   }
@@ -226,13 +229,9 @@ TEST_F(RedisScripts, ANodeSuspendsOnlyAFewScriptsAtOnce) {
                                                      "= redis.call('get', KEYS[1] .. at) end return at\" 1 {}\n",
                                                      level, tag));
   }
-  std::size_t most = 0;
-  intercept = [&](const Request&) {
-    most = std::max(most, gateway.prefetchers());
-    return std::nullopt;
-  };
+  delay_requests({});
   for (const SessionId client : clients) EXPECT_EQ(ask(client, ""), "+OK +OK $2 30");
-  EXPECT_EQ(most, prefetchers_max);
+  EXPECT_EQ(most_prefetchers, prefetchers_max);
 }
 
 // Keys that name each other. A script follows them, and adds up a large hash on its way. If it
