@@ -73,7 +73,7 @@ def measure(system: str, loads: list[Load], options: argparse.Namespace) -> dict
         if system == "rocksdb":
             return by_rocksdb(these, floors(), load, options.seconds)
         if load.verb == "get" and load.in_flight == 1:  # it would write its keys one at a time
-            by_grpc(these, rift, system, replace(load, in_flight=256), 0.1)
+            by_grpc(these, rift, system, replace(load, in_flight=256), 0.3)
             load = replace(load, has_keys=True)
         return by_grpc(these, rift, system, load, options.seconds)
 

@@ -93,8 +93,8 @@ def by_grpc(servers: Servers, rift: Path, target: str, load: Load, seconds: floa
 
 
 def write_keys(servers: Servers, rift: Path, load: Load) -> None:
-    """Gets write every key before they begin."""
-    by_grpc(servers, rift, "rift", replace(load, verb="get", shape="pipe", in_flight=max(load.in_flight, 16)), 0.1)
+    """Gets write every key before they begin. `rift bench` fails if its time is too short for one answer."""
+    by_grpc(servers, rift, "rift", replace(load, verb="get", shape="pipe", in_flight=max(load.in_flight, 16)), 0.5)
     if load.keys > STREAM.keys:
         servers.await_compactions()
 

@@ -25,7 +25,7 @@ def plot_throughput(rounds: Rounds) -> None:
     figure, both = pyplot.subplots(1, 2, figsize=(9, 3.4), layout="constrained")
     for axes, verb, title in zip(both, ("put", "get"), ("puts, on disk at a majority", "linearizable gets")):
         for system, shape, label, colour, line in LINES:
-            names = {n: name for n in IN_FLIGHT if (name := Load(verb, shape, n).name) in rounds[0][system]}
+            names = {n: name for n in IN_FLIGHT if (name := Load(verb, shape, n).name) in rounds[0].get(system, {})}
             rates = [median(rounds, system, name, "ops_per_s") / 1000 for name in names.values()]
             if names:
                 axes.plot([IN_FLIGHT.index(n) for n in names], rates, line, marker="o", color=colour, label=label)

@@ -34,7 +34,7 @@ SERIES: dict[str, tuple[list[int], Callable[[int], Load]]] = {
     "nodes": ([3, 5, 7], lambda n: USUAL),
     "shards": ([1, 2], lambda n: replace(USUAL, partitions=8, keys=3 * 10**6, in_flight=1024)),
 }
-QUICK = {"keys": [10**4, 10**6], "value_size": [100, 4096, 65536, 2**20], "partitions": [1, 16, 64], "clients": [1, 1024]}
+QUICK = {"keys": [10**4, 10**6], "value_size": [100, 4096, 65536, 2**20], "partitions": [1, 16, 64], "clients": [1, 64]}
 IDLE_SECONDS = 10
 # Few keys for the gets, because their writing is counted too.
 LOADS_BY_THREAD = [Load(in_flight=1024), replace(USUAL, in_flight=1024), USUAL, Load(verb="get", keys=1000),
