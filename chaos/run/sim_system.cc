@@ -95,13 +95,13 @@ Result<void> SimSystem::set_up(const experiment::Experiment& experiment) {
   // Prevents leadership transfers that the experiment does not ask for. With regions, the place of
   // a leader decides the latency, so it must return as on real nodes.
   if (experiment.geography.empty()) shape.cp.spread_after = std::chrono::hours(1);
-  shape.cp.sleeps = false;  // the lab shows the election timers, which stand still during a sleep
   shape.wall_offset_max = std::chrono::duration_cast<std::chrono::milliseconds>(experiment.clocks_apart);
   // The lab keeps the disks of an hour in the memory of a page, and its files must run the same.
   if (!experiment.traffic.empty()) {
     shape.cp.compaction.entries_max = 2000;
     shape.cp.history.revisions_max = 200;
     shape.disk.keeps_tombstones = false;
+    shape.cp.sleeps = false;  // the lab shows the election timers, which stand still during a sleep
   }
   shape.check_invariants = shape.disk.keeps_lineage = shape.disk.can_lose_power = is_checked_;
   cluster_ = std::make_unique<sim::Cluster>(world_, shape);

@@ -302,6 +302,7 @@ Time CpReplica::next_duty(Time now) const {
   if (core_.health == Health::good && core_.applier.index() < core_.raft.applicable())
     next = apply_due_ == Time::max() ? now : std::min(next, apply_wake(now));
   // The leader's own duties (leadership_, membership_) need no time here: each heartbeat is a tick.
+  // sleep() ends those ticks, so it must know of every such duty.
   next = std::min({next, reads_.next_repeat(), watches_.next_wake(), upkeep_.next_wake(now), outgoing_.next_wake(now),
                    incoming_.next_wake(now), hash_check_.next_wake(), repair_.next_wake(), membership_.next_wake()});
   return reads_.has_more() || core_.unreadable.checked_to ? now : next;

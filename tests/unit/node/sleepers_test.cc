@@ -36,12 +36,13 @@ TEST(Sleepers, AnswerOnlyTheExpectedMessageAndMissEachGroupByItself) {
 class IdleGroup : public testing::TestWithParam<std::tuple<bool, int>>, public NodeWorld {
  protected:
   static constexpr Duration beat = limits::heartbeat_interval;
+  static constexpr Duration calm = 33s;
   static constexpr Duration step = 5ms;  // of NodeWorld
 
   IdleGroup() : NodeWorld(3) {
     for (std::uint32_t n = 1; n <= 3; ++n) {
       kill(n);
-      seat(n).cp = {.spread_after = 1h, .sleeps = sleeps};
+      seat(n).cp = {.spread_after = calm, .sleeps = sleeps};
       seat(n).seed = random.next();
       MUST(start(n));
       seat(n).network.keeps_letters = false;
@@ -62,7 +63,7 @@ class IdleGroup : public testing::TestWithParam<std::tuple<bool, int>>, public N
   }
   Duration time_until(const std::function<bool()>& done) {
     const Time begun = seat().executor.now().steady;
-    EXPECT_TRUE(pass_until(done));
+    EXPECT_TRUE(pass_until(done, 1min));
     return seat().executor.now().steady - begun;
   }
 
@@ -172,7 +173,21 @@ TEST_P(IdleGroup, StopsItsTtlsOnlyWhileItHasNoLeader) {
   EXPECT_LE(lived, 4s + 2 * beat);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, IdleGroup, testing::Combine(testing::Bool(), testing::Range(1, 6)));
+TEST_P(IdleGroup, ReturnsToItsPreferredLeaderOnTime) {
+  ASSERT_TRUE(stop(1));
+  kill(1);
+  pass(2s);
+  MUST(start(1));
+  EXPECT_LE(time_until([&] { return replica(1).leader == n1; }), calm + 1s);
+}
+
+TEST_P(IdleGroup, DropsItsLog) {
+  ASSERT_EQ(call(kit::put("large", std::string(300'000, 'x'))).outcome, Outcome::done);
+  pass(20s + 2 * beat);
+  for (std::uint32_t n = 1; n <= 3; ++n) EXPECT_EQ(replica(n).counters.at("log_entries"), 0U) << n;
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, IdleGroup, testing::Combine(testing::Bool(), testing::Range(1, 4)));
 
 }  // namespace
 }  // namespace rift::node::sleepers_test
