@@ -68,9 +68,12 @@ Result<void> SimNode::start() {
   port_ = network_.open(options_.id, *executor_, &fuse_);
   const std::uint64_t seed = world_.random().next();
   shards_ = std::make_unique<SimShards>(options_.shards, Rng(~seed));
+  // Storms lower this threshold. Some processes keep their records whole, as older releases do.
+  auto tuning = options_.cp;
+  if (seed % 4 == 0) tuning.history.large_value_bytes_min = cp::HistoryLimits().large_value_bytes_min;
   node_ = TRY(node::Node::create({.self = options_.id,
                                   .dial = {},
-                                  .cp = options_.cp,
+                                  .cp = tuning,
                                   .check_invariants = options_.check_invariants,
                                   .ap = options_.ap,
                                   .protocol = options_.protocol,

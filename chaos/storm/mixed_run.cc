@@ -28,6 +28,7 @@ constexpr Duration backup_period = milliseconds(100);
 sim::Cluster::Options draw_cluster(Rng& random, const RunOptions& options) {
   sim::Cluster::Options cluster;
   cluster.disk.make_store = options.make_store;
+  cluster.cp.history.large_value_bytes_min = options.large_value_bytes_min();
   cluster.ap = {.compare_every = random.between(Duration(milliseconds(80)), Duration(milliseconds(400))),
                 .purge_after = random.between(Duration(milliseconds(10)), Duration(milliseconds(600))),
                 .repair_bytes_per_second = random.chance(0.3) ? 20'000 : limits::mebi,

@@ -23,6 +23,7 @@ sim::Cluster::Options draw_regions(Rng& random, const RunOptions& options) {
   sim::Cluster::Options cluster;
   cluster.nodes = count * size;
   cluster.disk.make_store = options.make_store;
+  cluster.cp.history.large_value_bytes_min = options.large_value_bytes_min();
   cluster.shards = options.seed % 2 == 0 ? 3 : 1;
   cluster.cp.spread_after = seconds(2);
   cluster.ap = {.compare_every = milliseconds(700), .purge_after = milliseconds(300), .scrub_every = seconds(3)};

@@ -28,6 +28,7 @@ sim::Cluster::Options draw_rolling_cluster(Rng& random, const RunOptions& option
   sim::Cluster::Options cluster;
   cluster.nodes = random.chance(0.6) ? 3 : 5;
   cluster.disk.make_store = options.make_store;
+  cluster.cp.history.large_value_bytes_min = options.large_value_bytes_min();
   cluster.tests_disks = true;
   cluster.ap.compare_every = 2s;
   if (random.chance(0.3)) cluster.cp.compaction.bytes_max = 256 * limits::kibi;  // for snapshots

@@ -50,6 +50,7 @@ Shape draw_shape(sim::World& world, const RunOptions& options, std::optional<Ext
   const bool is_large = extra && needs_five_nodes(*extra);
   shape.cluster.nodes = random.chance(0.5) && !is_large ? 3 : 5;
   shape.cluster.disk.make_store = options.make_store;
+  shape.cluster.cp.history.large_value_bytes_min = options.large_value_bytes_min();
   shape.cluster.shards = options.seed % 2 == 0 ? 3 : 1;
   // Comparisons would mend what a mistake in hints or resyncs has left. Mixed runs have them.
   shape.cluster.ap = {.compare_every = {}, .scrub_every = {}};

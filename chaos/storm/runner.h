@@ -23,6 +23,9 @@ struct RunOptions {
   std::optional<Extra> extra = {};  // instead of the one that the seed draws (extras.h)
   sim::World::Narrator narrator = {};
   sim::MakeRealStore make_store = {};  // for the disk of each node
+
+  // Lies among the sizes of the values that storms write.
+  std::size_t large_value_bytes_min() const { return static_cast<std::size_t>(1 + seed % 7); }
 };
 
 struct RunResult {

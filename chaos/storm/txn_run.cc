@@ -27,6 +27,7 @@ sim::Cluster::Options draw_txn_cluster(Rng& random, const RunOptions& options, T
   sim::Cluster::Options cluster;
   cluster.nodes = random.chance(0.5) ? 4 : 5;
   cluster.disk.make_store = options.make_store;
+  cluster.cp.history.large_value_bytes_min = options.large_value_bytes_min();
   cluster.shards = random.chance(0.3) ? 3 : 1;
   if (random.chance(0.7)) cluster.cp.compaction.entries_max = 20 + random.below(60);
   cluster.cp.compaction.patience = 1;

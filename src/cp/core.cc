@@ -118,6 +118,21 @@ std::string Core::why_not_leader() const {
   return fmt::format("{} is the leader of {}", to_string(raft.leader()), options.name);
 }
 
+// Returns a voter with a full disk without which no majority has room. It would store what its
+// leader sends until not even deletes fit, so the leader must not propose what needs room.
+std::optional<NodeId> Core::needed_voter_without_room() const {
+  if (!view || view->full.empty() || raft.config() == nullptr) return std::nullopt;
+  for (const auto* half : {&raft.config()->voters, &raft.config()->outgoing}) {
+    const auto has_room = [&](NodeId voter) { return view->reaches(voter) && !view->full.contains(voter); };
+    const auto with_room = std::count_if(half->begin(), half->end(), has_room);
+    if (half->empty() || 2 * static_cast<std::size_t>(with_room) > half->size()) continue;
+    const auto full = std::find_if(half->begin(), half->end(),
+                                   [&](NodeId voter) { return view->reaches(voter) && view->full.contains(voter); });
+    if (full != half->end()) return *full;
+  }
+  return std::nullopt;
+}
+
 std::optional<NodeId> Core::unreachable_voter() const {
   if (!view || raft.config() == nullptr) return std::nullopt;
   for (const NodeId voter : raft.config()->all_voters()) {

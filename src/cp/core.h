@@ -69,6 +69,7 @@ struct Core {
   // Precondition: another node leads, or this leader is transferring its leadership.
   std::string why_not_leader() const;
   std::optional<NodeId> unreachable_voter() const;
+  std::optional<NodeId> needed_voter_without_room() const;
   // True when the peer has answered within an election timeout.
   bool is_active(const raft::PeerStatus& peer, Time now) const {
     return peer.answers(now, options.raft.election_timeout_min + raft.round_trip());

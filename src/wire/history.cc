@@ -24,14 +24,18 @@ void fields(auto& io, Is<HistoryRecord> auto& m) { io.messages(events_number, m.
 
 }  // namespace proto
 
-// Written by hand, so that encoding a part of an entry's events copies none of them.
-Bytes encode_history(std::span<const HistoryEvent> events) {
+std::size_t encoded_size(std::span<const HistoryEvent> events) {
   std::size_t total = 1;
   for (const HistoryEvent& event : events) {
     const std::size_t size = proto::Sizer::size_of(event);
     total += proto::tag_size(proto::events_number) + proto::varint_size(size) + size;
   }
-  std::string out(total, '\0');
+  return total;
+}
+
+// Written by hand, so that encoding a part of an entry's events copies none of them.
+Bytes encode_history(std::span<const HistoryEvent> events) {
+  std::string out(encoded_size(events), '\0');
   proto::Writer writer(out.data());
   writer.raw(ByteView(&proto::format_byte, 1));
   for (const HistoryEvent& event : events) {

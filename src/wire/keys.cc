@@ -18,6 +18,7 @@ constexpr char garbage_tag = 'g';
 constexpr char txn_tag = 't';
 constexpr char txn_commit_tag = 'u';
 constexpr char abort_floor_tag = 'v';
+constexpr char large_value_tag = 'z';
 constexpr char merkle_tag = 'm';
 constexpr char dirty_tag = 'x';                // bulk hints
 constexpr std::size_t state_prefix_bytes = 9;  // partition, generation, tag
@@ -258,6 +259,20 @@ env::Range cp_txn_commit_range(PartitionId partition, Generation generation) {
 
 std::string cp_abort_floor_key(PartitionId partition, Generation generation, PartitionId participant) {
   return numbered_key(partition, generation, abort_floor_tag, participant.value());
+}
+
+std::string cp_large_value_key(ByteView state_key, LogIndex index, std::uint32_t number) {
+  ASSERT(state_key.size() >= state_prefix_bytes);
+  std::string key(state_key.substr(0, state_prefix_bytes - 1));
+  key.push_back(large_value_tag);
+  put_u64(key, index.value());
+  put_u32(key, number);
+  return key;
+}
+
+env::Range cp_record_range(PartitionId partition, Generation generation) {
+  return {.first = state_range(partition, generation).first,
+          .last = state_prefix(partition, generation, large_value_tag, 0)};
 }
 
 std::string ap_data_key(PartitionId partition, Generation generation, ByteView user_key) {

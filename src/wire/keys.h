@@ -72,6 +72,10 @@ Result<std::uint32_t> parse_cp_txn_key(ByteView key);
 std::string cp_txn_commit_key(PartitionId partition, Generation generation, std::uint32_t slot);
 env::Range cp_txn_commit_range(PartitionId partition, Generation generation);
 std::string cp_abort_floor_key(PartitionId partition, Generation generation, PartitionId participant);
+// A large value (ValueRef) in the partition and generation of `state_key`.
+std::string cp_large_value_key(ByteView state_key, LogIndex index, std::uint32_t number);
+// The whole state except its large values, which sort last.
+env::Range cp_record_range(PartitionId partition, Generation generation);
 
 // Table::state_ap. Data keys are ordered by a hash of the user key.
 std::string ap_data_key(PartitionId partition, Generation generation, ByteView user_key);

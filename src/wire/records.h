@@ -91,6 +91,15 @@ Bytes encode_commands(std::span<const Command> commands);
 // So no command may use a field that a replica of its group does not know.
 Result<std::vector<Command>> decode_commands(const Bytes& payload);
 
+// Names a large value (state_cp, tag z), which is stored as it is, without a format byte.
+struct ValueRef {
+  LogIndex index{};            // of the entry that stored it
+  std::uint32_t number = 0;    // among the large values of that entry
+  std::uint32_t position = 0;  // among the values of the record that holds this reference
+  std::uint64_t hash = 0;      // XXH3
+  friend bool operator==(const ValueRef&, const ValueRef&) = default;
+};
+
 struct CpValue {  // state_cp, tag d
   // A deleted key keeps its record until the history is compacted, so that a read can name the
   // delete.
@@ -102,6 +111,8 @@ struct CpValue {  // state_cp, tag d
   Duration expiry{};  // log time of the expiry; zero: never
   bool lock = false;  // held by `value`; written only by lock, unlock and expire
   Bytes rows{};       // an encoded rows::Head, or empty
+  // Set if the row was read from a SplitRecord. It is no part of the encoding.
+  std::optional<ValueRef> ref{};
   friend bool operator==(const CpValue&, const CpValue&) = default;
 };
 Bytes encode(const CpValue& value);
@@ -143,6 +154,7 @@ struct HistoryRecord {
   std::vector<HistoryEvent> events;  // in the order of revisions
   friend bool operator==(const HistoryRecord&, const HistoryRecord&) = default;
 };
+std::size_t encoded_size(std::span<const HistoryEvent> events);
 Bytes encode_history(std::span<const HistoryEvent> events);
 Result<HistoryRecord> decode_history(const Bytes& bytes);  // keys and values are slices
 Event to_event(HistoryEvent event);

@@ -44,6 +44,7 @@
 #include "wire/keys.h"
 #include "wire/node_messages.h"
 #include "wire/records.h"
+#include "wire/split_record.h"
 #include "wire/two_phase.h"
 
 namespace rift::fuzz {
@@ -96,6 +97,7 @@ bool records(ByteView given) {
               both_ways(decode_catalog),
               both_ways(decode_hard_state),
               both_ways(decode_cp_value),
+              both_ways(decode_split_record),
               both_ways(decode_dedup_row),
               both_ways(decode_txn_message),
               both_ways(decode_txn_reply),

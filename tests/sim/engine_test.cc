@@ -77,6 +77,7 @@ TEST(RealEngine, StormsHoldOnIt) {
                          }});
     EXPECT_TRUE(result.passed()) << result.failures.front();
     EXPECT_GT(result.operations, 100U);
+    EXPECT_TRUE(result.marks.contains("cp.large_value_stored"));
   }
   if (HasFailure() || last - first < 3) return;
   std::vector<std::string> wanted = {"restart", "small_value", "large_value"};

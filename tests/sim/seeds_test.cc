@@ -75,6 +75,8 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
                            "sim.frame_reordered",
                            "cp.dedup_replay",
                            "cp.log_compacted",
+                           "cp.large_value_swept",
+                           "cp.large_value_replaced",
                            "cp.snapshot_installed",
                            "cp.members_changed",
                            "cp.expire_proposed",

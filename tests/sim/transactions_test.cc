@@ -28,6 +28,7 @@ TEST(Transactions, StayStrictlySerializableInStorms) {
     for (const auto& [fault, count] : result.faults) reached[fault] += count;
   }
   EXPECT_GE(reached["sim.txn_done"], 20 * seeds);
+  EXPECT_GT(reached["cp.large_value_committed"], 0U);
   if (seeds < many) return;
   for (const char* name : {"cp.txn_inquiry_finds_nothing",
                            "cp.txn_inquiry_aborts",

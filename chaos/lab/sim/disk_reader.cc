@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "chaos/lab/sim/message.h"
 #include "cp/replica.h"
+#include "cp/storage/large_values.h"
 #include "cp/storage/space.h"
 #include "history/record.h"
 #include "wire/keys.h"
@@ -22,9 +23,11 @@ Result<Response> DiskReader::read(NodeId node, const topology::Keyspace& keyspac
   Item item;
   if (keyspace.mode == Mode::cp) {
     const cp::Space space = TRY(cp::find_space(partition, disk));
-    const auto record = TRY(disk.get(env::Table::state_cp, wire::cp_data_key(partition, space.generation, key)));
+    const std::string row = wire::cp_data_key(partition, space.generation, key);
+    const auto record = TRY(disk.get(env::Table::state_cp, row));
     if (!record) return Response();
-    const wire::CpValue held = TRY(wire::decode_cp_value(*record));
+    const Bytes whole = TRY(cp::whole_record(row, *record, disk));
+    const wire::CpValue held = TRY(wire::decode_cp_value(whole));
     item = {.found = !held.deleted, .value = held.value};
   } else {
     const auto record = TRY(disk.get(env::Table::state_ap, wire::ap_data_key(partition, Generation(1), key)));

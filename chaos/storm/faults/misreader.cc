@@ -20,6 +20,10 @@ bool is_users_record(env::Table table, ByteView key) {
          !key.starts_with(wire::partition_range(topology::system_partition).first);
 }
 
+bool is_large_value(env::Table table, ByteView key) {
+  return table == env::Table::state_cp && key > wire::cp_large_value_key(key, LogIndex(), 0);
+}
+
 }  // namespace
 
 void Misreader::start(const std::vector<std::string>& keyspaces, Time end) {
@@ -36,7 +40,8 @@ void Misreader::start(const std::vector<std::string>& keyspaces, Time end) {
 bool Misreader::garbles(env::Table table, ByteView key, const Bytes& value, sim::SimDisk::Read read) {
   if (const auto found = rejected_.find(key); found != rejected_.end())
     return table == env::Table::state_cp || found->second == value;
-  return read == sim::SimDisk::Read::get && is_users_record(table, key) && random_.chance(misread_share);
+  return read == sim::SimDisk::Read::get && (is_users_record(table, key) || is_large_value(table, key)) &&
+         random_.chance(misread_share);
 }
 
 // In ap, an owner with an older version would be taken for a sound copy.

@@ -39,6 +39,8 @@ class Applier {
   LogIndex index() const { return applied().index; }
   DeletedRanges& deleted_ranges() { return state_.deleted_ranges(); }
   const TxnTable& txns() const { return state_.txns(); }
+  void set_large_value_threshold(std::size_t bytes_min) { state_.large_values().set_threshold(bytes_min); }
+  Revision newest_deleted_value() const { return state_.newest_deleted_value(); }
   void limit_dedup_memory(std::size_t bytes) { dedup_.limit_memory(bytes); }
   std::size_t dedup_clients() const { return dedup_.clients(); }
   std::uint64_t malformed() const { return malformed_; }

@@ -64,6 +64,7 @@ Result<void> CpReplica::apply_committed(Round& round) {
   // follower has nothing more urgent to store.
   if (core_.raft.is_leader()) round.turn.store_later();
   writes_.begin_answers();
+  core_.applier.set_large_value_threshold(core_.options.history.large_value_bytes_min);
   std::size_t bytes = 0;
   const std::size_t unstored = round.turn.unstored_bytes();
   const auto may_go_on = [&] {

@@ -50,7 +50,9 @@ Applied increment(const wire::Command& command, const std::optional<wire::CpValu
 
 // Executes a write to one key, which must not be a lock.
 Result<Applied> execute_on_key(const wire::Command& command, State& state, Turn& turn) {
-  const auto old = TRY(state.read(command.key, turn));
+  auto old = TRY(read_row(state.space(), command.key, turn));
+  const bool is_blind = command.verb == Verb::put || command.verb == Verb::del;
+  if (old && (old->lock || !is_blind)) TRY(fetch_value(state.space(), *old, turn));
   if (is_locked(old)) return condition_failed(old, why_locked);
   if (command.verb == Verb::cas && !holds(command.condition, old)) return condition_failed(old);
   if (command.verb == Verb::del) return erase(command, old, state, turn);

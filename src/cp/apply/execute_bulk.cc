@@ -68,13 +68,13 @@ Result<Applied> run_bulk(const Operands& operands, bool is_trial, State& state, 
   result.results.emplace();
   std::vector<BulkChange> changes;
   for (const Step& step : operands.then_steps) {
-    auto old = TRY(state.read(step.key, turn));
+    auto old = TRY(read_row(state.space(), step.key, turn));
     if (step.is_checked && has_changed_since(old, operands.revision, state)) return result;
     if (step.verb == Verb::get) continue;
-    if (is_locked(old)) return condition_failed(old, why_locked);
-    // Thousands of old values may not fit into memory. store() hashes them as empty then.
+    if (is_locked(old)) return condition_failed(TRY(state.read(step.key, turn)), why_locked);
+    // Thousands of old values may not fit into memory.
     if (old && changes.size() >= limits::txn_operations_max) {
-      old->value = {};
+      forget_value(*old);
       old->rows = Bytes(old->rows.view());
     }
     changes.push_back({.step = &step, .old = std::move(old)});

@@ -39,7 +39,7 @@ env::Range range_of(const wire::Command& command, Space space) {
 Result<Found> find_victims(env::Range range, DeletedRanges::Finder runs, Turn& turn) {
   Found found;
   std::size_t examined = 0;
-  std::size_t bytes = 0;
+  std::uint64_t bytes = 0;
   std::size_t key_bytes = 0;
   while (range.first < range.last) {
     auto page = TRY(turn.scan(env::Table::state_cp, range, page_keys_max, range_page_bytes_max));
@@ -53,12 +53,12 @@ Result<Found> find_victims(env::Range range, DeletedRanges::Finder runs, Turn& t
         return found;
       }
       ++examined;
-      auto value = TRY(decode_record(turn, env::Table::state_cp, record.key, record.value, wire::decode_cp_value));
-      bytes += record.value.size();
+      auto value = TRY(decode_record(turn, env::Table::state_cp, record.key, record.value, decode_row));
+      bytes += TRY(parts_of(record.value)).whole_bytes;
       runs.pass(record.key, value.deleted || !value.lock);
       if (value.deleted || value.lock) continue;
       key_bytes += key.size();
-      value.value = Bytes();  // store() hashes `old` without it, on every replica
+      forget_value(value);
       found.victims.push_back(Victim{.key = Bytes(key), .value = std::move(value)});
     }
     range.first = page.back().key + std::string(1, '\0');
@@ -105,7 +105,7 @@ Result<Applied> execute_expire(State& state, Turn& turn) {
       }
       ++rows;
       key_bytes += due.user_key.size();
-      const auto old = TRY(state.read(due.user_key, turn));
+      const auto old = TRY(read_row(state.space(), due.user_key, turn));
       const Duration postponed(wire::decode_u64(row.value).value_or(0));
       if (postponed != Duration::zero()) {
         state.erase_expiry_row(due.at, due.user_key, turn);

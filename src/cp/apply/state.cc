@@ -36,11 +36,17 @@ wire::CpValue tombstone(const wire::CpValue& old, Revision revision) {
   return now;
 }
 
+void forget_value(wire::CpValue& old) {
+  old.value = Bytes();
+  if (old.ref) old.ref->hash = xxh3_64(old.value);
+}
+
 void State::begin_entry(const raft::Entry& entry) {
   ASSERT(entry.index == next(applied_.index));
   applied_.index = entry.index;
   applied_.term = entry.term;
   applied_.log_time = std::max(applied_.log_time, entry.log_time);
+  large_values_.begin_entry(entry.index);
 }
 
 void State::store(const Bytes& key, const std::optional<wire::CpValue>& old, const wire::CpValue& now, Event::Kind kind,
@@ -48,9 +54,15 @@ void State::store(const Bytes& key, const std::optional<wire::CpValue>& old, con
   ASSERT(now.modify_revision == applied_.revision);
   // Hash the replaced record too: if it was damaged on disk, this shows when its key is written
   // next.
-  if (old) mix(xxh3_64(old->value), old->modify_revision.value(), old->version);
+  if (old) mix(old->ref ? old->ref->hash : xxh3_64(old->value), old->modify_revision.value(), old->version);
   if (old && !old->rows.empty()) discard_rows(old->rows, turn);
-  write_record(key, now, turn);
+  if (old && old->ref) release_value(*old, kind, turn);
+  std::optional<wire::ValueRef> ref;
+  if (large_values_.is_large(now.value) && !now.deleted) {
+    ref = large_values_.store(now.value, turn);
+    event_refs_.emplace_back(*ref).position = static_cast<std::uint32_t>(events_.size());
+  }
+  write_record(key, now, ref, turn);
   index_expiry(key, old ? old->expiry : Duration(), now.expiry, turn);
   events_.push_back(wire::HistoryEvent{.kind = kind,
                                        .revision = now.modify_revision,
@@ -61,13 +73,29 @@ void State::store(const Bytes& key, const std::optional<wire::CpValue>& old, con
 }
 
 void State::replace_expiry(const Bytes& key, const wire::CpValue& old, const wire::CpValue& now, Turn& turn) {
-  write_record(key, now, turn);
+  write_record(key, now, old.ref, turn);
   index_expiry(key, old.expiry, now.expiry, turn);
 }
 
-void State::write_record(const Bytes& key, const wire::CpValue& now, Turn& turn) {
+// While the history still holds the put, sweep_values() erases the value instead.
+void State::release_value(const wire::CpValue& old, Event::Kind kind, Turn& turn) {
+  if (old.modify_revision <= applied_.swept) {
+    MARK(turn.recorder(), "cp.large_value_replaced");
+    large_values_.erase(*old.ref, turn);
+  } else if (kind != Event::Kind::put) {
+    newest_deleted_value_ = std::max(newest_deleted_value_, old.modify_revision);
+  }
+}
+
+void State::write_record(const Bytes& key, const wire::CpValue& now, const std::optional<wire::ValueRef>& ref,
+                         Turn& turn) {
   Bytes record = wire::encode(now);
   mix(xxh3_64(key), xxh3_64(record), applied_.revision.value());
+  if (ref) {
+    wire::CpValue rest = now;
+    rest.value = Bytes();
+    record = wire::encode(wire::SplitRecord{.rest = wire::encode(rest), .whole_bytes = record.size(), .refs = {*ref}});
+  }
   const std::string disk_key = wire::cp_data_key(space_.partition, space_.generation, key);
   if (!now.deleted) deleted_ranges_.forget(disk_key);
   now.deleted ? turn.put_tombstone(env::Table::state_cp, disk_key, std::move(record))

@@ -12,7 +12,7 @@
 
 #include "base/limits.h"
 #include "cp/apply/deleted_ranges.h"
-#include "cp/storage/space.h"
+#include "cp/storage/large_values.h"
 #include "cp/txn/txn_table.h"
 #include "raft/types.h"
 #include "rows/tree.h"
@@ -32,6 +32,8 @@ inline bool is_live(const std::optional<wire::CpValue>& value) { return value &&
 wire::CpValue successor(const std::optional<wire::CpValue>& old, Revision revision);
 // The record that deletes `old`.
 wire::CpValue tombstone(const wire::CpValue& old, Revision revision);
+// Frees the memory of the value. State::store() then hashes it as empty.
+void forget_value(wire::CpValue& old);
 
 class State {
  public:
@@ -41,6 +43,10 @@ class State {
   Space space() const { return space_; }
   Result<std::optional<wire::CpValue>> read(ByteView key, Turn& turn) const { return read_value(space_, key, turn); }
   DeletedRanges& deleted_ranges() { return deleted_ranges_; }
+  LargeValues& large_values() { return large_values_; }
+  // Compacting the history up to here frees the large values of deleted keys. It covers the deletes
+  // that this process has applied, and is not a part of the state.
+  Revision newest_deleted_value() const { return newest_deleted_value_; }
   TxnTable& txns() { return txns_; }
   const TxnTable& txns() const { return txns_; }
   std::uint64_t count_txn_commit() { return applied_.txn_commits++; }
@@ -52,8 +58,8 @@ class State {
   // Takes the next revision. An operation that changes something takes one, and all its changes
   // carry it.
   Revision spend() { return applied_.revision = next(applied_.revision); }
-  // Replaces `old`, the result of read(), by `now`, which carries the revision of the last spend().
-  // Discards the rows of `old`.
+  // Replaces `old`, the result of read() or read_row(), by `now`, which carries the revision of the
+  // last spend(). Discards the rows of `old`.
   void store(const Bytes& key, const std::optional<wire::CpValue>& old, const wire::CpValue& now, Event::Kind kind,
              Turn& turn);
   // Replaces the record by one that differs in its expiry, without an event in the history: keeping
@@ -97,16 +103,21 @@ class State {
  private:
   void discard_rows(const Bytes& head, Turn& turn);
   void discard(const rows::Garbage& garbage, Turn& turn);
-  void write_record(const Bytes& key, const wire::CpValue& now, Turn& turn);
+  void release_value(const wire::CpValue& old, Event::Kind kind, Turn& turn);
+  void write_record(const Bytes& key, const wire::CpValue& now, const std::optional<wire::ValueRef>& ref, Turn& turn);
   void index_expiry(const Bytes& key, Duration old, Duration now, Turn& turn);
   void put_expiry_row(Duration at, ByteView key, Bytes value, Turn& turn);
   void clear_passed_expiries(Turn& turn);
-  void write_history(std::span<const wire::HistoryEvent> events, Turn& turn);
+  void write_history(std::size_t begin, std::size_t end, Turn& turn);
   Result<void> sweep_record(const wire::HistoryRecord& record, Turn& turn);
+  Result<void> sweep_values(const wire::HistoryRecord& record, std::span<const wire::ValueRef> refs, Turn& turn);
 
   Space space_;
   wire::AppliedRecord applied_;
   std::vector<wire::HistoryEvent> events_;  // of the current entry
+  std::vector<wire::ValueRef> event_refs_;  // their positions are in `events_`
+  LargeValues large_values_{space_};
+  Revision newest_deleted_value_;
   DeletedRanges deleted_ranges_;
   TxnTable txns_{space_};
   Duration earliest_expiry_{};

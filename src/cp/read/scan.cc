@@ -1,5 +1,6 @@
 #include "cp/read/scan.h"
 
+#include "cp/storage/large_values.h"
 #include "replica/decode_record.h"
 #include "wire/keys.h"
 
@@ -21,7 +22,8 @@ Result<void> scan_page(Core& core, ByteView first, const Operands& operands, Res
     auto rows = TRY(turn.scan(env::Table::state_cp, part, page.rows_wanted(), page.bytes_max()));
     for (env::KeyValue& row : rows) {
       const ByteView key = TRY(wire::parse_cp_data_key(row.key));
-      auto value = TRY(decode_record(turn, env::Table::state_cp, row.key, row.value, wire::decode_cp_value));
+      auto value = TRY(decode_record(turn, env::Table::state_cp, row.key, row.value, decode_row));
+      if (!operands.keys_only) TRY(fetch_value(space, value, turn));
       const bool exists = !value.deleted;
       if (!page.take(key, version_of(value), std::move(value.value), exists)) {
         runs.end_before(row.key);

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/quoted_key.h"
+#include "cp/storage/large_values.h"
 #include "replica/decode_record.h"
 #include "rows/page.h"
 #include "wire/keys.h"
@@ -33,8 +34,10 @@ bool is_tree_key(Space space, const std::string& key) {
 }
 
 Result<void> check_row(Space space, env::KeyValue& row, Turn& turn) {
-  return decode_record(turn, env::Table::state_cp, row.key, row.value,
-                       [&](const Bytes& value) { return check_record(space, row.key, value); });
+  return decode_record(turn, env::Table::state_cp, row.key, row.value, [&](const Bytes& value) -> Result<void> {
+    const Bytes whole = TRY(whole_record(row.key, value, turn));
+    return check_record(space, row.key, whole);
+  });
 }
 
 Result<void> check_subtrees(Space space, std::uint64_t tree, const rows::Page& parent, Turn& turn) {
@@ -52,7 +55,7 @@ Result<void> check_subtrees(Space space, std::uint64_t tree, const rows::Page& p
 Result<void> check_row_and_pages(Space space, env::KeyValue& row, Turn& turn) {
   TRY(check_row(space, row, turn));
   if (!is_value_key(space, row.key)) return {};
-  const wire::CpValue value = TRY(wire::decode_cp_value(row.value));
+  const wire::CpValue value = TRY(decode_row(row.value));
   if (value.rows.empty()) return {};
   const rows::Head head = TRY(rows::decode_head(value.rows));
   return check_subtrees(space, head.tree, head.root, turn);
@@ -110,16 +113,21 @@ Result<void> check_record(Space space, const std::string& key, const Bytes& valu
 }
 
 Result<std::optional<std::string>> check_state_page(Space space, const std::string& from, Turn& turn) {
-  env::Range rest = wire::state_range(space.partition, space.generation);
+  env::Range rest = wire::cp_record_range(space.partition, space.generation);
   rest.first = std::max(rest.first, from);
   auto page = TRY(turn.scan(env::Table::state_cp, rest, checked_keys_max, checked_bytes_max));
-  for (env::KeyValue& row : page) TRY(check_row_and_pages(space, row, turn));
+  std::uint64_t bytes = 0;
+  for (env::KeyValue& row : page) {
+    if (bytes > checked_bytes_max) return std::optional(row.key);
+    TRY(check_row_and_pages(space, row, turn));
+    bytes += parts_of(row.value).value_or(wire::SplitRecord()).whole_bytes;
+  }
   return page.empty() ? std::nullopt : std::optional(page.back().key + '\0');
 }
 
 Result<std::set<std::string>> set_unreadable_aside(Space space, Turn& turn) {
   std::set<std::string> lost;
-  for (env::Range rest = wire::state_range(space.partition, space.generation);;) {
+  for (env::Range rest = wire::cp_record_range(space.partition, space.generation);;) {
     auto page = TRY(turn.scan(env::Table::state_cp, rest, checked_keys_max, checked_bytes_max));
     if (page.empty()) return lost;
     for (env::KeyValue& row : page) TRY(set_aside_if_unreadable(space, row, lost, turn));

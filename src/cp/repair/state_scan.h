@@ -8,7 +8,7 @@
 
 namespace rift::cp {
 
-// `key` is a key of Table::state_cp. Code::corruption: `value` is no record of that kind.
+// `key` is a key of Table::state_cp. Code::corruption: `value` is no whole record of that kind.
 Result<void> check_record(Space space, const std::string& key, const Bytes& value);
 
 // Checks one page of the state, beginning at the store key `from`. Returns where to go on, or

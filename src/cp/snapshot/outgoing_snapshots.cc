@@ -4,6 +4,7 @@
 
 #include "base/node_list.h"
 #include "cp/repair/state_scan.h"
+#include "cp/storage/large_values.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -20,7 +21,10 @@ Result<bool> is_readable(const wire::SnapshotChunk& chunk, Space space, Turn& tu
   for (const wire::StateRecord& record : chunk.records) {
     const std::string key = prefix + record.key.to_string();
     if (check_record(space, key, record.value)) continue;
-    if (const auto stored = TRY(turn.reread(env::Table::state_cp, key))) TRY(check_record(space, key, *stored));
+    if (const auto stored = TRY(turn.reread(env::Table::state_cp, key))) {
+      const Bytes whole = TRY(whole_record(key, *stored, turn));
+      TRY(check_record(space, key, whole));
+    }
     return false;
   }
   return true;

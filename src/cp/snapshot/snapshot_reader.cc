@@ -1,7 +1,10 @@
 #include "cp/snapshot/snapshot_reader.h"
 
+#include <algorithm>
+
 #include "base/coding.h"
 #include "base/hash.h"
+#include "cp/storage/large_values.h"
 #include "cp/storage/stored_log.h"
 #include "wire/keys.h"
 
@@ -30,7 +33,10 @@ Result<std::optional<raft::SnapshotMeta>> describe_state(Space space, env::Reade
 }
 
 SnapshotReader::SnapshotReader(Space space, std::shared_ptr<env::Snapshot> view, const SnapshotLimits& limits)
-    : limits_(limits), view_(std::move(view)), state_(wire::state_range(space.partition, space.generation)) {
+    : space_(space),
+      limits_(limits),
+      view_(std::move(view)),
+      state_(wire::cp_record_range(space.partition, space.generation)) {
   restart();
 }
 
@@ -41,11 +47,21 @@ void SnapshotReader::go_to(Position position) {
   is_at_end_ = false;
 }
 
-std::uint64_t SnapshotReader::state_bytes() const { return view_->about_bytes(env::Table::state_cp, state_); }
+// A large value that a row shares with the history travels twice.
+std::uint64_t SnapshotReader::state_bytes() const {
+  const env::Range all = wire::state_range(space_.partition, space_.generation);
+  const std::uint64_t large = view_->about_bytes(env::Table::state_cp, {state_.last, all.last});
+  const std::uint64_t stored = view_->about_bytes(env::Table::state_cp, all);
+  if (large == 0) return stored;
+  const auto record = view_->get(env::Table::state_cp, wire::cp_applied_key(space_.partition, space_.generation));
+  const auto applied = wire::decode_applied(record.value_or(std::nullopt).value_or(Bytes()));
+  return stored + std::min(large, applied ? applied->history_bytes : 0);
+}
 
 Result<wire::SnapshotChunk> SnapshotReader::next() {
   const auto rest = [&] { return env::Range{position_.first, state_.last}; };
-  auto found = TRY(view_->scan(env::Table::state_cp, rest(), limits_.chunk_records_max + 1, limits_.chunk_bytes));
+  auto found =
+      TRY(scan_whole(*view_, env::Table::state_cp, rest(), limits_.chunk_records_max + 1, limits_.chunk_bytes));
   wire::SnapshotChunk chunk;
   std::size_t bytes = 0;
   bool took_all = true;

@@ -1,5 +1,5 @@
 // SnapshotReader: reads the state of a partition, chunk by chunk, from a pinned view of the store.
-// It copies records without interpreting them. SnapshotSender owns it, on the shard's thread.
+// It returns whole records (large_values.h). SnapshotSender owns it, on the shard's thread.
 #pragma once
 
 #include <memory>
@@ -61,6 +61,7 @@ class SnapshotReader {
   std::uint64_t state_bytes() const;  // an estimate of the store
 
  private:
+  Space space_;
   SnapshotLimits limits_;
   std::shared_ptr<env::Snapshot> view_;
   env::Range state_;

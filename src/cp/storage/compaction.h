@@ -25,6 +25,8 @@ struct CompactionLimits {
 struct HistoryLimits {
   std::uint64_t revisions_max = 100'000;
   std::uint64_t bytes_max = 64 * limits::mebi;
+  // From this size on, the history and the key's row share one copy of a value (large_values.h).
+  std::size_t large_value_bytes_min = 32 * limits::kibi;
 };
 
 class LogMeter {

@@ -1,6 +1,6 @@
 #include "cp/storage/space.h"
 
-#include "replica/decode_record.h"
+#include "cp/storage/large_values.h"
 #include "wire/keys.h"
 
 namespace rift::cp {
@@ -43,8 +43,9 @@ void put_group(Space space, Turn& turn) {
 }
 
 Result<std::optional<wire::CpValue>> read_value(Space space, ByteView key, Turn& turn) {
-  return read_record(turn, env::Table::state_cp, wire::cp_data_key(space.partition, space.generation, key),
-                     wire::decode_cp_value);
+  auto row = read_row(space, key, turn);
+  if (row && *row) TRY(fetch_value(space, **row, turn));
+  return row;
 }
 
 Version version_of(const wire::CpValue& value) {

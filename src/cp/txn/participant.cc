@@ -37,7 +37,7 @@ void fill_home_revision(wire::DedupOutcome& outcome, Revision revision) {
 Result<bool> has_overdue_key(const Access& access, const State& state, Turn& turn) {
   const Duration overdue = state.applied().log_time - std::chrono::seconds(1);
   for (const Access::Key& used : access.keys) {
-    const auto value = TRY(state.read(used.key, turn));
+    const auto value = TRY(read_row(state.space(), used.key, turn));
     if (!is_live(value) || value->expiry == Duration::zero() || value->expiry >= overdue) continue;
     // A key that still has its own index row has not been postponed: it waits behind other keys.
     const Space space = state.space();
@@ -187,11 +187,13 @@ Result<LogIndex> Participant::abort_floor(PartitionId participant) {
   return LogIndex(TRY(read_record(turn_, env::Table::state_cp, floor_key(participant), wire::decode_u64)).value_or(0));
 }
 
-void Participant::add(const TxnRecord& record) { state_.mix(state_.txns().add(record, turn_), 0, 6); }
+void Participant::add(const TxnRecord& record) {
+  state_.mix(state_.txns().add(record, state_.large_values(), turn_), 0, 6);
+}
 
 TxnRecord Participant::take(const wire::TxnId& id) {
   state_.mix(id.high, id.low, 7);
-  return state_.txns().take(id, turn_);
+  return state_.txns().take(id, state_.large_values(), turn_);
 }
 
 }  // namespace rift::cp

@@ -9,7 +9,7 @@
 #include <map>
 #include <set>
 
-#include "cp/storage/space.h"
+#include "cp/storage/large_values.h"
 #include "cp/txn/key_locks.h"
 
 namespace rift::cp {
@@ -21,7 +21,8 @@ struct OpenTxn {
   wire::TxnRecord record;
   std::uint32_t slot = 0;
   std::size_t bytes = 0;
-  Time seen_at{};  // by this process; not a part of the state
+  Time seen_at{};                      // by this process; not a part of the state
+  std::vector<wire::ValueRef> refs{};  // of its large values on this disk
 
   bool is_intent() const { return record.kind == wire::TxnRecord::Kind::intent; }
   Time overdue_at() const { return seen_at + record.patience; }
@@ -44,12 +45,12 @@ class TxnTable {
   std::uint64_t releases() const { return releases_; }  // grows whenever an intent ends
   bool is_full() const { return open_.size() >= wire::txn_open_max || bytes_ >= wire::txn_open_bytes_max; }
 
-  // Precondition: no record has this id. Returns the hash of what it stores.
-  std::uint64_t add(const wire::TxnRecord& record, Turn& turn);
-  wire::TxnRecord take(wire::TxnId id, Turn& turn);  // the record must exist
+  // Precondition: no record has this id. Returns the hash of the whole record.
+  std::uint64_t add(wire::TxnRecord record, LargeValues& large, Turn& turn);
+  wire::TxnRecord take(wire::TxnId id, LargeValues& large, Turn& turn);  // the record must exist
 
  private:
-  Result<void> remember(std::uint32_t slot, const Bytes& stored, Time now);
+  Result<void> remember(std::uint32_t slot, const Bytes& whole, std::vector<wire::ValueRef> refs, Time now);
 
   Space space_;
   std::map<wire::TxnId, OpenTxn> open_;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "cp/storage/large_values.h"
 #include "replica/decode_record.h"
 #include "wire/keys.h"
 
@@ -56,8 +57,15 @@ Result<HistoryPage> read_history(Space space, Revision from, Revision last, std:
                 fmt::format("no record in the stored change history contains revision {}", from.value()));
   const env::Range range{wire::cp_history_key(space.partition, space.generation, *begin),
                          wire::cp_history_key(space.partition, space.generation, next(last))};
+  std::size_t bytes = 0;
   for (env::KeyValue& row : TRY(turn.scan(env::Table::state_cp, range, records_per_page, bytes_max))) {
-    auto record = TRY(decode_record(turn, env::Table::state_cp, row.key, row.value, wire::decode_history));
+    if (bytes > bytes_max) break;
+    const auto decode = [&](const Bytes& stored) -> Result<wire::HistoryRecord> {
+      const Bytes whole = TRY(whole_record(row.key, stored, turn));
+      bytes += row.key.size() + whole.size();
+      return wire::decode_history(whole);
+    };
+    auto record = TRY(decode_record(turn, env::Table::state_cp, row.key, row.value, decode));
     for (wire::HistoryEvent& event : record.events) {
       if (event.revision < from) continue;
       // Every revision has at least one event, so a gap means that a record is missing.

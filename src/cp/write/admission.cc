@@ -77,7 +77,7 @@ std::vector<Request> Writes::admit(std::vector<Request> writes, Turn& turn) {
 }
 
 std::optional<Response> Writes::refuse_under_pressure(const Request& request, Turn& turn) const {
-  const auto crowded = needed_voter_without_room();
+  const auto crowded = core_.needed_voter_without_room();
   if (turn.pressure() == env::Pressure::none && !crowded) return std::nullopt;
   if (is_admitted_under_pressure(request, core_.space, turn)) return std::nullopt;
   if (turn.pressure() == env::Pressure::stalled) {
@@ -111,22 +111,6 @@ std::optional<Response> Writes::refuse_too_wide(const Request& request, Turn& tu
                        fmt::format("the disk of {} is too full for a write that changes {} MiB of stored data",
                                    to_string(full.value_or(core_.options.self)), bytes / limits::mebi + 1),
                        "change fewer keys or elements at a time, or free disk space");
-}
-
-// Returns a voter with a full disk without which no majority has room. It would store what its
-// leader sends until not even deletes fit, so the leader must not propose what needs room.
-std::optional<NodeId> Writes::needed_voter_without_room() const {
-  if (!core_.view || core_.view->full.empty() || core_.raft.config() == nullptr) return std::nullopt;
-  for (const auto* half : {&core_.raft.config()->voters, &core_.raft.config()->outgoing}) {
-    const auto has_room = [&](NodeId voter) { return core_.view->reaches(voter) && !core_.view->full.contains(voter); };
-    const auto with_room = std::count_if(half->begin(), half->end(), has_room);
-    if (half->empty() || 2 * static_cast<std::size_t>(with_room) > half->size()) continue;
-    const auto full = std::find_if(half->begin(), half->end(), [&](NodeId voter) {
-      return core_.view->reaches(voter) && core_.view->full.contains(voter);
-    });
-    if (full != half->end()) return *full;
-  }
-  return std::nullopt;
 }
 
 }  // namespace rift::cp

@@ -32,7 +32,13 @@ Result<std::vector<wire::Command>> Upkeep::commands_due(Duration log_time, Turn&
     MARK(turn.recorder(), "cp.expire_proposed");
     commands.emplace_back().verb = Verb::expire;
   }
-  if (const auto floor = history_floor_wanted()) {
+  auto floor = history_floor_wanted();
+  // While puts are refused, deletes must free space. The history may hold their values.
+  const Revision deleted = core_.applier.newest_deleted_value();
+  if (deleted > floor.value_or(core_.applier.applied().compacted) &&
+      (turn.pressure() == env::Pressure::disk_full || core_.needed_voter_without_room()))
+    floor = deleted;
+  if (floor) {
     MARK(turn.recorder(), "cp.compact_proposed");
     wire::Command& compact = commands.emplace_back();
     compact.verb = Verb::compact;

@@ -53,7 +53,6 @@ class Writes {
 
   // admission.cc
   std::vector<Request> admit(std::vector<Request> writes, Turn& turn);
-  std::optional<NodeId> needed_voter_without_room() const;
   std::optional<Response> refuse_under_pressure(const Request& request, Turn& turn) const;
   std::optional<Response> refuse_too_wide(const Request& request, Turn& turn) const;
 

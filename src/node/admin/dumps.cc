@@ -7,6 +7,7 @@
 
 #include "base/coding.h"
 #include "base/limits.h"
+#include "cp/storage/large_values.h"
 #include "rows/stored_pages.h"
 #include "wire/two_phase.h"
 
@@ -165,8 +166,8 @@ Result<void> Dumps::read(const topology::Keyspace& keyspace, const DumpRequest& 
   env::Range rest = reads_keys ? dump.view.range : dump.view.txn_range;
   DumpCursor cursor = to_dump_cursor(request.cursor);
   rest.first = std::clamp(cursor.key, rest.first, rest.last);
-  const auto stored = TRY(dump.snapshot->scan(dump.view.table, rest, cursor.row > 0 ? 1 : limits::scan_page_keys_max,
-                                              limits::scan_page_bytes_max));
+  const auto stored = TRY(cp::scan_whole(*dump.snapshot, dump.view.table, rest,
+                                         cursor.row > 0 ? 1 : limits::scan_page_keys_max, limits::scan_page_bytes_max));
   std::size_t part_bytes = 0;
   for (const env::KeyValue& pair : stored) {
     auto record = TRY(reads_keys ? dump_record(keyspace, dump.view, pair) : dump_transaction(pair.value));

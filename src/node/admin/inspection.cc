@@ -4,6 +4,7 @@
 
 #include "base/coding.h"
 #include "base/limits.h"
+#include "cp/storage/large_values.h"
 #include "kv/map_age.h"
 #include "node/map/replica_factory.h"
 #include "node/node.h"
@@ -52,8 +53,8 @@ Result<InspectPage> Node::inspect_page(const topology::Keyspace& keyspace, const
     if (const Replica* replica = loop_.replica(partition.id)) TRY(check_no_gaps(*replica));
     range.first = std::max(range.first, cursor);
     while (true) {
-      const auto pairs =
-          TRY(loop_.reader().scan(table, range, keys_max - page.keys.size(), limits::scan_page_bytes_max - bytes));
+      const auto pairs = TRY(cp::scan_whole(loop_.reader(), table, range, keys_max - page.keys.size(),
+                                            limits::scan_page_bytes_max - bytes));
       if (pairs.empty()) break;
       for (const env::KeyValue& pair : pairs) {
         page.keys.push_back(TRY(inspect_record(keyspace.mode, partition.id, pair)));

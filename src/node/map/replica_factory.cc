@@ -11,6 +11,7 @@
 #include "cp/members/quorum_recovery.h"
 #include "cp/repair/repair.h"
 #include "cp/replica.h"
+#include "cp/storage/large_values.h"
 #include "cp/storage/recovery.h"
 #include "node/data_loss.h"
 #include "wire/keys.h"
@@ -189,7 +190,7 @@ void put_group_generation(PartitionId partition, std::uint64_t generation, Turn&
 Result<void> find_write_intent(env::Range rest, env::Reader& snapshot, DumpPosition& position) {
   while (true) {
     const auto page =
-        TRY(snapshot.scan(Table::state_cp, rest, limits::scan_page_keys_max, limits::scan_page_bytes_max));
+        TRY(cp::scan_whole(snapshot, Table::state_cp, rest, limits::scan_page_keys_max, limits::scan_page_bytes_max));
     if (page.empty()) return {};
     for (const env::KeyValue& row : page) {
       const wire::TxnRecord txn = TRY(wire::decode_txn_record(row.value));
@@ -369,8 +370,11 @@ Result<KeyView> read_key(const topology::Keyspace& keyspace, const topology::Par
   view.owners = partition.owners;
   if (keyspace.mode == Mode::cp) {
     const auto space = TRY(cp::find_space(partition.id, reader));
-    const auto bytes = TRY(reader.get(Table::state_cp, wire::cp_data_key(partition.id, space.generation, key)));
-    if (bytes) describe_cp(TRY(wire::decode_cp_value(*bytes)), view);
+    const std::string row = wire::cp_data_key(partition.id, space.generation, key);
+    const auto bytes = TRY(reader.get(Table::state_cp, row));
+    if (!bytes) return view;
+    const Bytes whole = TRY(cp::whole_record(row, *bytes, reader));
+    describe_cp(TRY(wire::decode_cp_value(whole)), view);
     return view;
   }
   const auto bytes = TRY(reader.get(Table::state_ap, wire::ap_data_key(partition.id, first_generation, key)));

@@ -48,6 +48,21 @@ TEST(CpWrites, AFullLeaderHandsOverToOneWithRoom) {
   }
 }
 
+TEST(CpWrites, WhilePutsAreRefusedTheHistoryGivesUpDeletedLargeValues) {
+  Group group;
+  const NodeId leader = group.elect();
+  const auto others = group.others(leader);
+  for (const char* key : {"deleted", "kept"}) group.write(put(key, std::string(32 * limits::kibi, 'v')));
+  group.write(del("deleted"));
+  const auto swept_when_full = [&](std::set<NodeId> full) {
+    tell_full(group, leader, std::move(full), group.all());
+    group.run_for(1s);
+    return group.replica(leader).applied().swept;
+  };
+  EXPECT_EQ(swept_when_full({others[0]}), Revision(0));
+  EXPECT_EQ(swept_when_full({others[0], others[1]}), Revision(1));
+}
+
 // A leader with free space must also watch the disks of its followers. Otherwise a full follower
 // would store puts until not even deletes fit.
 TEST(CpWrites, ALeaderWithRoomTakesNoPutsForAMajorityWithout) {

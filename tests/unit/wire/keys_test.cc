@@ -31,6 +31,8 @@ TEST(Keys, LogKeysAreThese) {
 TEST(Keys, CpStateKeysAreThese) {
   EXPECT_EQ(to_hex(cp_data_key(p, g, "key")), "010203040a0b0c0d646b6579");
   EXPECT_EQ(to_hex(cp_history_key(p, g, Revision(5))), "010203040a0b0c0d680000000000000005");
+  EXPECT_EQ(to_hex(cp_large_value_key(cp_data_key(p, g, "k"), LogIndex(5), 6)),
+            "010203040a0b0c0d7a000000000000000500000006");
   EXPECT_EQ(to_hex(cp_expiry_key(p, g, Duration(0x1122334455667788), "key")),
             "010203040a0b0c0d6511223344556677886b6579");
   EXPECT_EQ(to_hex(cp_dedup_key(p, g, {.high = 0x1112131415161718, .low = 0x2122232425262728})),

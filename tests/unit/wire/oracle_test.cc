@@ -18,6 +18,7 @@
 #include "riftkv/internal/records.pb.h"
 #include "samples.h"
 #include "tests/places.h"
+#include "wire/split_record.h"
 
 namespace rift::wire {
 namespace {
@@ -43,6 +44,8 @@ std::vector<Sample> all_samples() {
                      record.name == "LeafRecord" || record.name == "HorizonRecord" || record.name == "TxnRecord";
     all.push_back({record.name, record.bytes, 1, record.name, crc});
   }
+  const SplitRecord split{.rest = "rest", .whole_bytes = 1, .refs = {{LogIndex(2), 3, 4, 5}}};
+  all.push_back({"SplitRecord", encode(split), 1, "SplitRecord", true});
   return all;
 }
 
