@@ -27,6 +27,7 @@ struct ScriptRuntime;
 struct Services {
   Cursors* cursors = nullptr;
   ScriptRuntime* scripts = nullptr;
+  bool needs_new_interpreter = false;
   KeyspaceId keyspace{};
   std::function<bool(const Bytes& key)> is_in_partition{};  // empty: none is chosen yet
   // Checks a PUBLISH, and returns the number of its receivers.
@@ -44,6 +45,7 @@ struct Effects {
   Words words_while_waiting{};     // empty: the same
   Duration script_time_left = script_time_max;
   std::string excess{};  // which limit a command has exceeded; that stops the job
+  bool has_filled_interpreter = false;
   bool has_written = false;
   bool has_lost_reply = false;  // an error stands for a part of what a script has returned
 };

@@ -49,16 +49,6 @@ bool uses_several_partitions(Draft& draft) {
   return std::ranges::adjacent_find(draft.entries(), std::not_equal_to(), partition) != draft.entries().end();
 }
 
-// A prefetcher finds one miss at a time, and an ordinary run all that do not depend on each other.
-// So ordinary runs go on beside it, but take only a fixed share of the time.
-Duration pause_after(const GroupRun& run, Draft& draft) {
-  constexpr int share = 4;
-  constexpr Duration per_key = std::chrono::microseconds(2);
-  constexpr Duration per_row = std::chrono::nanoseconds(100);
-  return share *
-         (run.script_time + per_key * std::ssize(draft.entries()) + per_row * static_cast<std::int64_t>(run.visited));
-}
-
 std::uint64_t new_ticket(Shared& shared) {
   constexpr std::uint64_t per_millisecond = 1U << 16U;
   const auto now = static_cast<std::uint64_t>(shared.store.now().wall.time_since_epoch().count());
@@ -208,7 +198,7 @@ void CpQueue::run(Group& group) {
   if (has_misses) {
     // Nothing can be added to a read whose locks are gone.
     if (!group.has_read && !group.snapshot.items().empty()) return on_conflict(group);
-    group.next_run = store_.now().steady + pause_after(group.last, draft);
+    group.pace.note_run(store_.now().steady, std::ssize(draft.entries()));
     if (group.is_bulk) likely_keys_.clear();
     for (const auto& [key, entry] : draft.entries()) likely_keys_.push_back(key);
     return group.is_bulk ? read(group) : on_conflict(group);

@@ -120,7 +120,7 @@ bool CpQueue::prefetch(Group& group) {
   const Time now = store_.now().steady;
   // A long job must not use up the time of those before it.
   if (!group.prefetcher || now - group_began_ > shared_prefetching_max) defer(group, (group.jobs.size() + 1) / 2);
-  if (!group.prefetcher || now >= group.next_run) return false;
+  if (!group.prefetcher || group.pace.is_run_due(now)) return false;
   if (group.prefetcher->find_misses()) return true;
   defer(group, std::max<std::size_t>(group.prefetcher->jobs_done(), 1));
   group.prefetcher.reset();

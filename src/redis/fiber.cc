@@ -39,7 +39,7 @@ struct Fiber::Impl {
       return false;
     inner.bottom = inner.context.uc_stack.ss_sp = stack;
     inner.size = inner.context.uc_stack.ss_size = stack_bytes;
-    const auto self = std::bit_cast<Halves>(this);
+    const auto self = std::bit_cast<Halves>(std::uint64_t{std::bit_cast<std::uintptr_t>(this)});
     makecontext(&inner.context, reinterpret_cast<void (*)()>(enter), 2, self[0], self[1]);
     if (__tsan_create_fiber != nullptr) inner.tsan = __tsan_create_fiber(0);
     return true;
@@ -47,7 +47,8 @@ struct Fiber::Impl {
 
   // It never returns, so it must leave no poisoned frames behind.
   [[gnu::no_sanitize_address]] static void enter(int first, int second) {
-    Impl& self = *std::bit_cast<Impl*>(Halves{first, second});
+    Impl& self =
+        *std::bit_cast<Impl*>(static_cast<std::uintptr_t>(std::bit_cast<std::uint64_t>(Halves{first, second})));
     arrive_from(self.outer, nullptr);
     self.body();
     self.has_ended = true;
@@ -63,8 +64,13 @@ struct Fiber::Impl {
       from.tsan = __tsan_get_current_fiber();
       __tsan_switch_to_fiber(to.tsan, 0);
     }
-    const int failed = swapcontext(&from.context, &to.context);
-    ASSERT(failed == 0);
+    // AddressSanitizer warns of every program that calls swapcontext().
+    volatile bool is_back = false;
+    getcontext(&from.context);
+    if (!is_back) {
+      is_back = true;
+      setcontext(&to.context);
+    }
     arrive_from(to, fake_stack);
   }
 

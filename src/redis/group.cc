@@ -23,10 +23,10 @@ std::vector<Bytes> awaited_in(const Snapshot& snapshot, const Waiters& waiters) 
 bool Group::run(Draft& draft, Waiters& waiters, GroupRun& into) {
   into = {};
   Rng random(seed);
+  std::size_t visited = 0;
   const auto run_job = [&](Job& job, const Bytes& ready_key) {
     JobRun result = job.run(draft, random, now, ready_key);
-    into.script_time += script_time_max - result.effects.script_time_left;
-    into.visited += draft.take_visited();
+    visited += draft.take_visited();
     return result;
   };
   const Waiters::Serving serving{run_job, draft, into.served, served_max};
@@ -41,6 +41,7 @@ bool Group::run(Draft& draft, Waiters& waiters, GroupRun& into) {
   };
   into.awaited = awaited_in(snapshot, waiters);
   if (!waiters.serve_found(into.awaited, serving) || !serve_fed()) return false;
+  Duration script_time{};
   std::size_t reply_bytes = 0;
   bool has_waiter = false;  // it must be among the waiters before a later job feeds its key
   // Later jobs may leave the group while this run is suspended.
@@ -50,9 +51,10 @@ bool Group::run(Draft& draft, Waiters& waiters, GroupRun& into) {
     const JobRun& result = into.results.emplace_back(run_job(job, {}));
     if (result.was_stopped || !serve_fed()) return false;
     has_waiter = has_waiter || result.must_wait;
+    script_time += script_time_max - result.effects.script_time_left;
     reply_bytes += result.encoded_bytes;
-    if (job.reads && (into.visited > group_rows_soft || reply_bytes > group_reply_bytes_soft ||
-                      into.script_time > group_script_time_soft))
+    if (job.reads &&
+        (visited > group_rows_soft || reply_bytes > group_reply_bytes_soft || script_time > group_script_time_soft))
       break;
   }
   return true;

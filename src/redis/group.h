@@ -1,6 +1,7 @@
 // The jobs that share one Snapshot and one txn of a CpQueue, and the results of their last run.
 #pragma once
 
+#include "redis/run_pace.h"
 #include "redis/waiters.h"
 
 namespace rift::redis {
@@ -9,8 +10,6 @@ struct GroupRun {
   std::vector<JobRun> results{};  // of the first jobs; the others must go into the next group
   Waiters::Served served{};
   std::vector<Bytes> awaited{};  // the keys of the snapshot that have waiters
-  std::size_t visited = 0;       // rows
-  Duration script_time{};
 };
 
 struct Group;
@@ -52,7 +51,7 @@ struct Group {
   std::vector<std::pair<PartitionId, Response>> answers{};  // until the last of those has ended
 
   GroupRun last{};
-  Time next_run{};                           // until then, only the prefetcher runs
+  RunPace pace{};
   std::unique_ptr<Prefetcher> prefetcher{};  // destroyed first
 
   // Returns false if a job was stopped. The draft is useless then.

@@ -100,6 +100,9 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
     result.reply = {std::move(out), *budget};
     return result;
   }
+  // What earlier scripts have left in an interpreter must not make this job fail.
+  if (result.effects.has_filled_interpreter && !std::exchange(services.needs_new_interpreter, true))
+    return {.was_stopped = true};
   const bool lacks_room = must_wait.error().code == Code::overloaded;
   const std::string why = lacks_room ? no_room_error() : stopped(must_wait.error().detail);
   // A run with misses proves nothing.
@@ -107,7 +110,6 @@ JobRun Job::run(Draft& draft, Rng& random, WallTime now, const Bytes& ready_key)
   if (!refusal.empty() && lacks_room) budget->count_refusal();
   return {.reply = EncodedReply(encode(Reply::error(why), protocol)),
           .encoded_bytes = out.capacity(),
-          .effects = {.script_time_left = result.effects.script_time_left},
           .was_stopped = writes || !scripts.empty()};
 }
 

@@ -68,8 +68,9 @@ Interpreter& Interpreter::of(lua_State* lua) {
 
 void* Interpreter::allocate(void* owner, void* block, std::size_t old_size, std::size_t size) {
   Interpreter& self = *static_cast<Interpreter*>(owner);
-  if (self.script_ != nullptr && size > old_size && size - old_size > self.bytes_max_ - self.bytes_) {
+  if (self.script_ != nullptr && size > old_size && size - old_size > script_memory_bytes_max - self.bytes_) {
     self.script_->is_over_limit = true;
+    if (self.script_->call != nullptr) self.script_->call->effects.has_filled_interpreter = true;
     return nullptr;
   }
   self.bytes_ += size - old_size;
@@ -81,7 +82,6 @@ void* Interpreter::allocate(void* owner, void* block, std::size_t old_size, std:
 lua_State* Interpreter::begin(Script& script) {
   ASSERT(script_ == nullptr);
   script_ = &script;
-  bytes_max_ = bytes_ + script_memory_bytes_max;
   return lua_;
 }
 

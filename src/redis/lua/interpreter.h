@@ -21,7 +21,7 @@ class Interpreter {
   ~Interpreter();
   static Interpreter& of(lua_State* lua);
 
-  // Lends the state to `script`, which may add script_memory_bytes_max to it.
+  // Lends the state to `script`. What earlier scripts have left counts towards its memory.
   lua_State* begin(Script& script);
   Script& script() const { return *script_; }
   // Returns whether another script may use this interpreter.
@@ -38,7 +38,6 @@ class Interpreter {
 
   Script* script_ = nullptr;
   std::size_t bytes_ = 0;  // in Lua
-  std::size_t bytes_max_ = 0;
   std::size_t source_bytes_ = 0;
   // The numbers are references into Lua's registry.
   std::map<std::string, int, std::less<>> compiled_;  // by source

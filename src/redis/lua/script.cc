@@ -233,6 +233,7 @@ Result<Reply> eval(const Call& call) {
                 .keys = call.from(3).first(keys),
                 .forbids_writes = shebang.forbids_writes,
                 .budget = call.draft.cpu_budget(call.effects.script_time_left)};
+  if (call.services.needs_new_interpreter) call.services.scripts->idle.reset();
   Reply reply = interpret(script, *call.services.scripts);
   call.effects.script_time_left = script.budget.left();
   if (script.is_over_limit && call.effects.excess.empty())
