@@ -311,5 +311,43 @@ TEST_F(RealSizes, ADamagedOrMissingValueIsNeitherServedNorSentAndCostsOneKey) {
   EXPECT_TRUE(twins.snapshot().has_value());
 }
 
+TEST_F(RealSizes, TheValueOfARowThatIsSetAsideIsKept) {
+  const std::string value = noise(twins.threshold);
+  twins.apply({put_of("1", value)});
+  twins.in_turn([&](Turn& turn) {
+    turn.put(Table::state_cp, wire::cp_data_key(space.partition, space.generation, "1"), "damaged");
+    MUST(set_unreadable_aside(space, turn));
+    const Rows aside = MUST(turn.scan(Table::meta, {}, SIZE_MAX, SIZE_MAX));
+    EXPECT_NE(aside.back().value.view().find(value), ByteView::npos);
+  });
+}
+
+TEST(LargeValues, ALeaderWithWholeRowsKnowsOfTheirDeletes) {
+  for (const wire::Command& del : {del_of("1"), del_range_of("0", "9")}) {
+    ApplyBench bench;
+    bench.applier().set_large_value_threshold(SIZE_MAX);
+    bench.apply({put_of("1", std::string(32 * limits::kibi, 'v'))});
+    bench.restart();
+    bench.apply({del});
+    EXPECT_EQ(bench.applier().newest_deleted_value(), Revision(1));
+  }
+}
+
+TEST(LargeValues, AShortPageReadsFewRows) {
+  struct Counting : env::Reader {
+    Result<std::optional<Bytes>> get(Table table, ByteView key) override { return bench.store().get(table, key); }
+    Result<Rows> scan(Table table, const env::Range& range, std::size_t keys_max, std::size_t bytes_max) override {
+      auto page = bench.store().scan(table, range, keys_max, bytes_max);
+      rows += page->size();
+      return page;
+    }
+    ApplyBench bench;
+    std::size_t rows = 0;
+  } reader;
+  for (int i = 0; i < 50; ++i) reader.bench.apply({put_of(std::to_string(i), std::string(32 * limits::kibi, 'v'))});
+  MUST(scan_whole(reader, Table::state_cp, {}, 4096, 64 * limits::kibi));
+  EXPECT_LT(reader.rows, 10U);
+}
+
 }  // namespace
 }  // namespace rift::cp

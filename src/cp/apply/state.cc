@@ -36,7 +36,9 @@ wire::CpValue tombstone(const wire::CpValue& old, Revision revision) {
   return now;
 }
 
+// A reference without an index only tells release_value() that a whole row's value was large.
 void forget_value(wire::CpValue& old) {
+  if (!old.ref && old.value.size() >= HistoryLimits().large_value_bytes_min) old.ref.emplace();
   old.value = Bytes();
   if (old.ref) old.ref->hash = xxh3_64(old.value);
 }
@@ -56,7 +58,7 @@ void State::store(const Bytes& key, const std::optional<wire::CpValue>& old, con
   // next.
   if (old) mix(old->ref ? old->ref->hash : xxh3_64(old->value), old->modify_revision.value(), old->version);
   if (old && !old->rows.empty()) discard_rows(old->rows, turn);
-  if (old && old->ref) release_value(*old, kind, turn);
+  if (old && (old->ref || large_values_.is_large(old->value))) release_value(*old, kind, turn);
   std::optional<wire::ValueRef> ref;
   if (large_values_.is_large(now.value) && !now.deleted) {
     ref = large_values_.store(now.value, turn);
@@ -77,9 +79,11 @@ void State::replace_expiry(const Bytes& key, const wire::CpValue& old, const wir
   index_expiry(key, old.expiry, now.expiry, turn);
 }
 
-// While the history still holds the put, sweep_values() erases the value instead.
+// While the history still holds the put, sweep_values() erases the value instead. The delete of a
+// whole row counts too, because other replicas may have split it.
 void State::release_value(const wire::CpValue& old, Event::Kind kind, Turn& turn) {
   if (old.modify_revision <= applied_.swept) {
+    if (!old.ref || old.ref->index == LogIndex()) return;
     MARK(turn.recorder(), "cp.large_value_replaced");
     large_values_.erase(*old.ref, turn);
   } else if (kind != Event::Kind::put) {

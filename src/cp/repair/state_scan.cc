@@ -71,7 +71,19 @@ Result<void> forget_garbage(Space space, Turn& turn) {
   return {};
 }
 
-// Values sort before the expiry index, so `lost` is complete when its rows come.
+// The large values of a record that is set aside stay where they are. But the sweep of a sound
+// history record would erase those of lost keys, so it is copied with them.
+Result<void> keep_values_of_lost_keys(Space space, const env::KeyValue& row, const std::set<std::string>& lost,
+                                      Turn& turn) {
+  if (lost.empty() || !wire::is_cp_history_key(row.key) || !wire::is_split(row.value)) return {};
+  const Bytes whole = TRY(whole_record(row.key, row.value, turn));
+  const wire::HistoryRecord record = TRY(wire::decode_history(whole));
+  if (std::ranges::any_of(record.events, [&](const auto& event) { return lost.contains(event.key.to_string()); }))
+    turn.put(env::Table::meta, wire::partition_meta_key(space.partition, "aside/" + row.key), whole);
+  return {};
+}
+
+// Values sort before the expiry index and the history, so `lost` is complete when their rows come.
 Result<void> set_aside_if_unreadable(Space space, env::KeyValue& row, std::set<std::string>& lost, Turn& turn) {
   if (wire::is_cp_expiry_key(row.key)) {
     const auto expiry = wire::parse_cp_expiry_key(row.key);
@@ -79,7 +91,8 @@ Result<void> set_aside_if_unreadable(Space space, env::KeyValue& row, std::set<s
     return {};
   }
   auto checked = check_row_and_pages(space, row, turn);
-  if (checked || checked.error().code != Code::corruption) return checked;
+  if (checked) return keep_values_of_lost_keys(space, row, lost, turn);
+  if (checked.error().code != Code::corruption) return checked;
   const auto key = wire::parse_cp_data_key(row.key);
   if (key) lost.emplace(*key);
   LOG_ERROR(turn.log(), "cp.record_given_up", "partition={} key={}: {}", space.partition.value(),

@@ -101,15 +101,23 @@ Result<Bytes> whole_record(ByteView key, const Bytes& stored, env::Reader& reade
 
 Result<std::vector<env::KeyValue>> scan_whole(env::Reader& reader, env::Table table, const env::Range& range,
                                               std::size_t keys_max, std::size_t bytes_max) {
-  auto page = TRY(reader.scan(table, range, keys_max, bytes_max));
-  if (table != env::Table::state_cp) return page;
-  std::size_t taken = 0;
-  for (std::size_t bytes = 0; taken < page.size() && bytes <= bytes_max; ++taken) {
-    env::KeyValue& row = page[taken];
-    if (wire::is_split(row.value)) row.value = TRY(whole_record(row.key, row.value, reader));
-    bytes += row.key.size() + row.value.size();
+  if (table != env::Table::state_cp) return reader.scan(table, range, keys_max, bytes_max);
+  std::vector<env::KeyValue> page;
+  env::Range rest = range;
+  std::size_t bytes = 0;
+  while (page.size() < keys_max) {
+    // The pieces grow, because a few split records may fill the page.
+    const std::size_t wanted = std::min(keys_max - page.size(), 8 * (page.size() + 1));
+    auto piece = TRY(reader.scan(table, rest, wanted, bytes_max - bytes));
+    for (env::KeyValue& row : piece) {
+      if (wire::is_split(row.value)) row.value = TRY(whole_record(row.key, row.value, reader));
+      bytes += row.key.size() + row.value.size();
+      page.push_back(std::move(row));
+      if (bytes > bytes_max) return page;
+    }
+    if (piece.size() < wanted) break;
+    rest.first = page.back().key + '\0';
   }
-  page.resize(taken);
   return page;
 }
 

@@ -2,12 +2,33 @@
 
 #include <algorithm>
 
+#include "wire/keys.h"
+
 namespace rift::cp {
 namespace {
 
 constexpr Duration retry_interval = limits::heartbeat_interval;
 // Between entries that erase old history or unused pages. Each erases about 256 KiB of history.
 constexpr Duration sweep_interval = std::chrono::milliseconds(5);
+
+// A leader whose own disk is full hands over if the others have a quorum with room.
+bool has_quorum_with_room(const Core& core, const Turn& turn) {
+  if (turn.pressure() != env::Pressure::disk_full) return !core.needed_voter_without_room();
+  const auto& voters = core.raft.config()->voters;
+  const auto has_room = [&](NodeId voter) {
+    return voter != core.options.self && core.view && core.view->reaches(voter) && !core.view->full.contains(voter);
+  };
+  return 2 * std::ranges::count_if(voters, has_room) > std::ssize(voters);
+}
+
+// The last revision in the history record that holds `revision`. Records are erased whole.
+Result<Revision> end_of_history_record(Revision revision, const Core& core, Turn& turn) {
+  env::Range later = wire::cp_history_range(core.space.partition, core.space.generation);
+  later.first = wire::cp_history_key(core.space.partition, core.space.generation, next(revision));
+  const auto rows = TRY(turn.scan(env::Table::state_cp, later, 1, 1));
+  if (rows.empty()) return core.applier.applied().revision;
+  return Revision(TRY(wire::parse_cp_history_key(rows.front().key)).value() - 1);
+}
 
 }  // namespace
 
@@ -35,9 +56,8 @@ Result<std::vector<wire::Command>> Upkeep::commands_due(Duration log_time, Turn&
   auto floor = history_floor_wanted();
   // While puts are refused, deletes must free space. The history may hold their values.
   const Revision deleted = core_.applier.newest_deleted_value();
-  if (deleted > floor.value_or(core_.applier.applied().compacted) &&
-      (turn.pressure() == env::Pressure::disk_full || core_.needed_voter_without_room()))
-    floor = deleted;
+  if (deleted > floor.value_or(core_.applier.applied().compacted) && !has_quorum_with_room(core_, turn))
+    floor = TRY(end_of_history_record(deleted, core_, turn));
   if (floor) {
     MARK(turn.recorder(), "cp.compact_proposed");
     wire::Command& compact = commands.emplace_back();

@@ -52,7 +52,10 @@ TEST(CpWrites, WhilePutsAreRefusedTheHistoryGivesUpDeletedLargeValues) {
   Group group;
   const NodeId leader = group.elect();
   const auto others = group.others(leader);
-  for (const char* key : {"deleted", "kept"}) group.write(put(key, std::string(32 * limits::kibi, 'v')));
+  const std::string large(32 * limits::kibi, 'v');
+  group.submit(leader, {put("deleted", large), put("in the same record", "v")});
+  group.run_for(100ms);
+  group.write(put("kept", large));
   group.write(del("deleted"));
   const auto swept_when_full = [&](std::set<NodeId> full) {
     tell_full(group, leader, std::move(full), group.all());
@@ -60,7 +63,18 @@ TEST(CpWrites, WhilePutsAreRefusedTheHistoryGivesUpDeletedLargeValues) {
     return group.replica(leader).applied().swept;
   };
   EXPECT_EQ(swept_when_full({others[0]}), Revision(0));
-  EXPECT_EQ(swept_when_full({others[0], others[1]}), Revision(1));
+  EXPECT_EQ(swept_when_full({others[0], others[1]}), Revision(2));
+}
+
+TEST(CpWrites, AFullLeaderKeepsTheHistoryIfTheOthersHaveRoom) {
+  Group group;
+  const NodeId leader = group.elect();
+  group.write(put("k", std::string(32 * limits::kibi, 'v')));
+  group.write(del("k"));
+  tell_full(group, leader, {}, group.all());
+  group.at(leader).store().set_pressure(env::Pressure::disk_full);
+  group.run_for(1s);
+  EXPECT_EQ(group.replica(leader).applied().compacted, Revision(0));
 }
 
 // A leader with free space must also watch the disks of its followers. Otherwise a full follower
