@@ -83,6 +83,7 @@ nav:
       - Recovery: design/recovery.md
       - Regions: design/regions.md
       - Network: design/network.md
+      - Python SDK: design/python.md
       - Redis port: design/redis.md
       - Test harness: design/harness.md
       - Testing: design/testing.md

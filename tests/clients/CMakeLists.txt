@@ -16,7 +16,7 @@ foreach(program trouble regions)
   target_link_libraries(${program} PRIVATE riftkv::client)
 endforeach()
 
-foreach(name python discovery fork merges replies transactions trouble install)
+foreach(name python discovery fork merges replies transactions trouble install pipe blocking pipe_faults)
   rift_pytest(clients.${name} test_${name}.py SECONDS 40)
 endforeach()
 rift_pytest(clients.regions "test_route.py;test_regions.py" SECONDS 20)

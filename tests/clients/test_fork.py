@@ -23,13 +23,10 @@ if __name__ == "__main__":
 
 # Uses no connection, because gRPC itself can hang in a fork.
 INHERITED = """
-import asyncio, os, signal, riftkv
+import asyncio, os, signal, threading, riftkv
 
-async def begin_call():
-    loop._lock.acquire()
-
-loop = riftkv._blocking._Loop()
-loop.run(begin_call())
+loop = riftkv._loop.Loop()
+threading.Thread(target=loop.run, args=[asyncio.sleep(3600)], daemon=True).start()
 if os.fork() == 0:
     signal.alarm(30)
     try:

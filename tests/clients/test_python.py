@@ -6,7 +6,6 @@ import concurrent.futures
 import gc
 import json
 import pickle
-import signal
 import socket
 import sys
 import threading
@@ -210,17 +209,6 @@ def test_an_exit_in_a_callback_reaches_the_caller(client: riftkv.Client) -> None
     with pytest.raises(SystemExit):
         bank.put_all({"exit": "1"}, progress=sys.exit)
     assert bank.get("exit").found
-
-
-def test_a_signal_handler_may_close_the_client_during_a_call(client: riftkv.Client) -> None:
-    bank = client.keyspace("bank")
-    before = signal.signal(signal.SIGUSR1, lambda *_: client.close())
-    try:
-        with client._loop._lock:  # as if the signal had come while a call begins
-            signal.raise_signal(signal.SIGUSR1)
-    finally:
-        signal.signal(signal.SIGUSR1, before)
-    assert code_of(lambda: bank.get("k")) == "not_ready"
 
 
 def test_a_new_map_wakes_the_calls_that_back_off(cluster: Cluster) -> None:

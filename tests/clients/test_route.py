@@ -33,6 +33,9 @@ class Scripted(Nodes):
     async def fetch_map(self, until: float) -> None:
         """The map does not change."""
 
+    def new_channel(self, address: str) -> None:
+        raise AssertionError("these nodes have no addresses")
+
     async def send(self, address: str, operation: kv.Operation, timeout: float) -> kv.Reply:
         self.asked.append(int(address.partition(":")[2]))
         return self.failing.get(self.asked[-1], kv.Reply(code="ok", outcome=kv.OUTCOME_DONE))

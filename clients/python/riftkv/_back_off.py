@@ -24,7 +24,12 @@ class BackOff:
         self._scout: object | None = None
         self._since = 0.0  # the first refusal of this outage
         self._last = 0.0
-        self._woken = asyncio.Event()
+        self._woken: asyncio.Event | None = None
+
+    @property
+    def is_calm(self) -> bool:
+        """Whether served() has nothing to do."""
+        return not self._last
 
     async def wait(self, call: object, sent: int, retry: Retry, until: float) -> None:
         now = time.monotonic()
@@ -37,7 +42,7 @@ class BackOff:
         if self._scout is call:
             ceiling = min(ceiling, pace + max(now - self._since - SCOUT_HURRIES_FOR, 0) / 5)
         jitter = random.uniform(0.5, 1)
-        woken = self._woken
+        woken = self._woken = self._woken or asyncio.Event()
         # No call is woken sooner than the scout asks, so waking causes no storm of copies.
         await asyncio.sleep(min(jitter * min(ceiling, pace), until - now))
         with contextlib.suppress(asyncio.TimeoutError):
@@ -55,5 +60,6 @@ class BackOff:
             self.wake()
 
     def wake(self) -> None:
-        self._woken.set()
-        self._woken = asyncio.Event()
+        if self._woken:
+            self._woken.set()
+            self._woken = None

@@ -1,22 +1,20 @@
-"""The blocking client: that of riftkv.aio, on an event loop in a thread of its own.
+"""The blocking client: that of riftkv.aio, with an event loop in a thread of its own.
 
 Any number of threads may share one client. A process that is forked must connect again.
 """
 from __future__ import annotations
 
-import asyncio
-import concurrent.futures
 import contextlib
 import functools
 import math
 import os
-import threading
 import weakref
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping, Sequence, TypeVar
 
 import riftkv.aio as aio
-from riftkv._errors import Failure, NotDone, Unknown
-from riftkv._nodes import closing
+from riftkv._direct import Lines
+from riftkv._errors import Failure
+from riftkv._loop import Loop
 from riftkv._txn import Builder
 from riftkv._values import Changes, Data, Item, Level, Range, Retry
 
@@ -25,87 +23,27 @@ if TYPE_CHECKING:
     P = ParamSpec("P")
 
 T = TypeVar("T")
-CLOSE_PATIENCE = 1.0  # for open calls to get their outcome
 
 
-class _Loop:
-    def __init__(self) -> None:
-        self._loop = asyncio.new_event_loop()
-        self._process = os.getpid()
-        self._lock = threading.RLock()  # a signal handler may call while its thread is in run()
-        self._is_closed = False
-        self._is_stopped = False
-        self._thread = threading.Thread(target=self._serve, name="riftkv", daemon=True)
-        self._thread.start()
-
-    def _serve(self) -> None:
-        while not self._is_stopped:
-            # A callback has raised it, and the call that it belongs to raises it too.
-            with contextlib.suppress(SystemExit, KeyboardInterrupt):
-                self._loop.run_forever()
-        for patience in (CLOSE_PATIENCE, None):
-            if tasks := asyncio.all_tasks(self._loop):
-                self._loop.run_until_complete(asyncio.wait(tasks, timeout=patience))
-            for task in tasks:
-                task.cancel()
-        self._loop.close()
-
-    def run(self, work: Coroutine[Any, Any, T]) -> T:
-        # Check before locking: the lock may be held by a thread that only the parent has.
-        if os.getpid() != self._process:
-            work.close()
-            raise NotDone("invalid", "a client cannot be used after fork()", "connect again in the child process")
-        with self._lock:
-            if refusal := self._refusal():
-                work.close()
-                raise refusal
-            try:
-                future = asyncio.run_coroutine_threadsafe(work, self._loop)
-            except RuntimeError:  # a signal handler has closed the client just now
-                raise closing() from None
-            is_too_late = self._is_closed
-        try:
-            if is_too_late:
-                raise concurrent.futures.CancelledError()
-            return future.result()
-        except concurrent.futures.CancelledError:
-            raise Unknown("disconnected", "the client was closed during the call") from None
-        finally:
-            with contextlib.suppress(RuntimeError):  # the loop has ended
-                future.cancel()  # after Ctrl-C
-
-    def _refusal(self) -> NotDone | None:
-        if self._is_closed:
-            return closing()
-        if threading.current_thread() is self._thread:
-            return NotDone("in_callback", "a callback cannot make a blocking call, because it runs on the client's thread")
-        return None
-
-    def post(self, work: Callable[[], object]) -> None:
-        with contextlib.suppress(RuntimeError):  # the loop has ended
-            self._loop.call_soon_threadsafe(work)
-
-    def close(self, first: Callable[[], object] = lambda: None) -> None:
-        if os.getpid() != self._process:
-            return
-        with self._lock:
-            was_closed, self._is_closed = self._is_closed, True
-        if not was_closed:
-            self.post(first)
-            self.post(self._stop)
-
-    def _stop(self) -> None:
-        self._is_stopped = True
-        self._loop.stop()
-
-
-def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[Any, P], T]:
-    """Wraps a method of riftkv.aio for a class that has `_client` and `_aio`."""
+def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]],
+              is_single: bool = True) -> Callable[Concatenate[Any, P], T]:
+    """Wraps a method of riftkv.aio for a class that has `_client` and `_aio`. A single one awaits only Caller.call()."""
     @functools.wraps(method)
     def wait(self: Any, /, *arguments: P.args, **options: P.kwargs) -> T:
-        result: T = self._client._loop.run(method(self._aio, *arguments, **options))
-        return result
+        client: Client = self._client
+        return client._loop.run(method(self._aio, *arguments, **options), client._lines if is_single else None)
     return wait
+
+
+def _listing(method: Callable[P, T]) -> Callable[P, T]:
+    """Consumes iterators on the calling thread: they may come from a scan."""
+    def listed(argument: Any) -> Any:
+        return list(argument) if hasattr(argument, "__next__") else argument
+
+    @functools.wraps(method)
+    def call(*arguments: Any, **options: Any) -> T:
+        return method(*map(listed, arguments), **{name: listed(option) for name, option in options.items()})
+    return call
 
 
 def _documented_as(original: object) -> Callable[[T], T]:
@@ -119,7 +57,7 @@ def _documented_as(original: object) -> Callable[[T], T]:
 def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool = False, deadline: float = 5.0,
             retry: Retry = Retry(), read_own: bool = False, tls: str | os.PathLike[str] | None = None,
             token: str | None = None, region: str | None = None) -> Client:
-    loop = _Loop()
+    loop = Loop()
     try:
         return Client(loop, loop.run(aio.connect(endpoints, pinned=pinned, deadline=deadline, retry=retry, read_own=read_own,
                                                  tls=tls, token=token, region=region)))
@@ -134,10 +72,12 @@ connect.__doc__ = aio.connect.__doc__
 class Client:
     """A thread-safe client. It disconnects on close(), or when it is garbage-collected."""
 
-    def __init__(self, loop: _Loop, client: aio.Client) -> None:
+    def __init__(self, loop: Loop, client: aio.Client) -> None:
         self._loop = loop
         self._aio = client
-        self._close = weakref.finalize(self, loop.close, client.close)
+        self._lines = Lines(client._caller.nodes)
+        client._caller.share(loop.thread, loop.events)
+        self._close = weakref.finalize(self, loop.close, client.close, self._lines.close)
         # Its thread is a daemon. Some versions of mypy refuse a plain assignment.
         setattr(self._close, "atexit", False)
 
@@ -170,16 +110,16 @@ class Keyspace:
         self.name = keyspace.name
 
     get = _blocking(aio.Keyspace.get)
-    multi_get = _blocking(aio.Keyspace.multi_get)
+    multi_get = _blocking(_listing(aio.Keyspace.multi_get))
     put = _blocking(aio.Keyspace.put)
     delete = _blocking(aio.Keyspace.delete)
     cas = _blocking(aio.Keyspace.cas)
     put_if_absent = _blocking(aio.Keyspace.put_if_absent)
     add = _blocking(aio.Keyspace.add)
-    add_elements = _blocking(aio.Keyspace.add_elements)
-    remove_elements = _blocking(aio.Keyspace.remove_elements)
-    delete_range = _blocking(aio.Keyspace.delete_range)
-    resolve = _blocking(aio.Keyspace.resolve)
+    add_elements = _blocking(_listing(aio.Keyspace.add_elements))
+    remove_elements = _blocking(_listing(aio.Keyspace.remove_elements))
+    delete_range = _blocking(aio.Keyspace.delete_range, is_single=False)
+    resolve = _blocking(aio.Keyspace.resolve, is_single=False)
 
     @_documented_as(aio.Keyspace.scan)
     def scan(self, keys: Data | Range, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
@@ -268,7 +208,7 @@ class Lock:
         #: The fencing token. It increases with each new holder.
         self.fence = lock.fence
 
-    release = _blocking(aio.Lock.release)
+    release = _blocking(aio.Lock.release, is_single=False)
 
     @property
     def is_lost(self) -> bool:

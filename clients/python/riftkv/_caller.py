@@ -1,20 +1,29 @@
-"""Sends an operation until it has an outcome, and never so that it could take effect twice."""
+"""Sends an operation until it has an outcome, and never so that it could take effect twice.
+
+A blocking call may begin on the program's thread, beside the event loop. There it only reads the
+client's state or changes it in single steps. Before anything else, it moves to the loop.
+"""
 from __future__ import annotations
 
 import asyncio
 import collections
+import functools
+import math
 import secrets
+import threading
 import time
-from dataclasses import dataclass
 from typing import Callable, TypeVar
 
 from riftkv._back_off import BackOff
+from riftkv._copy import Copy, Waits
+from riftkv._direct import hand_over
 from riftkv._errors import ConditionFailed, Failure, NotDone, Unknown
 from riftkv._history import History
 from riftkv._nodes import MESSAGE_BYTES_MAX, Nodes, closing, refusal
 from riftkv._read_own import ReadOwn
 from riftkv._retry import READS, is_settled, may_pass
 from riftkv._route import Route
+from riftkv._sender import Sender
 from riftkv._values import Item, Level, Receipt, Retry
 from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
@@ -31,6 +40,8 @@ REFUSAL_TIME = 0.05  # with less time left, one more copy would only make a know
 # Another ap owner may serve after these.
 ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"}
 ABSENT = {"unreachable", "disconnected", "not_ready", "timeout"}
+GONE = {"unreachable", "disconnected", "leadership_lost"}
+PROMPT_COPIES = 3  # one through a follower, one to the dead leader, and one more
 
 
 def boot_time() -> float:
@@ -38,17 +49,20 @@ def boot_time() -> float:
     return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
 
 
-@dataclass
 class _Lane:
     """A client id with one write at a time. So the client needs to know no key's partition."""
 
-    high: int
-    low: int
-    sequence: int = 2**62  # an ap keyspace takes these for request ids; it would ignore lower ones
+    def __init__(self) -> None:
+        self._id = kv.OpId(client_high=secrets.randbits(64) | 1, client_low=secrets.randbits(64), first=True)
+        self._sequence = 2**62  # an ap keyspace takes these for request ids; it would ignore lower ones
 
     def next(self) -> kv.OpId:
-        self.sequence += 1
-        return kv.OpId(client_high=self.high, client_low=self.low, sequence=self.sequence, floor=self.sequence, first=True)
+        self._id.sequence = self._id.floor = self._sequence = self._sequence + 1
+        return self._id
+
+
+def _has_id(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
+    return keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
 
 
 def _is_counted_once(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
@@ -87,80 +101,129 @@ class _Attempts:
         self._operation = operation
         self._retry = retry
         self._route = Route(caller.nodes, keyspace, operation)
-        self._is_read = operation.WhichOneof("verb") in READS
+        self._back_off = caller.back_offs[keyspace.name]
+        self._verb = operation.WhichOneof("verb") or ""
+        self._is_read = self._verb in READS
         self._is_repeatable = self._is_read or keyspace.mode == admin.MODE_CP or _is_counted_once(keyspace, operation)
-        self._open: dict[asyncio.Task[kv.Reply], str] = {}  # unanswered copies, and their addresses
+        self._open: list[Copy] = []  # those whose answers are not judged yet
         self._sent = 0
         self._unable: set[str] = set()
         self._doubt: kv.Reply | None = None  # the last answer that left the outcome open
         self._refusal: kv.Reply | None = None
         self._was_last_refused = False
+        self._last_code = ""
 
     async def run(self, until: float) -> kv.Reply:
         if self._route.is_confined and not self._route.near:
+            await self._caller.move_to_loop()
             await self._nodes.try_fetch_map(until)
             self._route = Route(self._nodes, self._keyspace, self._operation)
             if not self._route.addresses():
                 return refusal("level_unreachable", f"the cluster has no node in this client's region '{self._nodes.region}'; "
                                "connect again with another region, or use MAJORITY")
-        back_off = self._caller.back_offs[self._keyspace.name]
         address = ""
         try:
             while self._may_send(until):
                 # Prefers a node that has no copy yet and has not said that it cannot serve.
-                address = self._route.next(address, self._unable.union(self._open.values()))
-                self._send(address, until)
-                if (last := await self._take(address, min(until, time.monotonic() + self._patience()))) is not None:
+                passed = self._unable.union(copy.address for copy in self._open) if self._open else self._unable
+                address, now = self._route.next(address, passed), time.monotonic()
+                copy = self._new_copy(address, now, until)
+                if self._caller.is_on_loop():
+                    self._caller.sender.send(copy, self._verb, now)
+                elif (last := await self._send_directly(copy)) is not None:
                     return last
-                if not self._unable and not self._open and self._may_send(until):
-                    await back_off.wait(self, self._sent, self._retry, until - 2 * REFUSAL_TIME)
+                if (last := await self._take(address, min(until, copy.due))) is not None:
+                    return last
+                if not self._unable and not self._open and self._may_send(until) and not self._is_failing_over():
+                    await self._back_off.wait(self, self._sent, self._retry, until - 2 * REFUSAL_TIME)
             while self._open:
-                if (last := await self._take(None, None)) is not None:
+                if (last := await self._take_last(until)) is not None:
                     return last
             return self._verdict(refusal("not_ready", "the deadline passed before the request was sent"))
         finally:
-            back_off.leave(self)
-            for task in self._open:
-                task.cancel()
+            self._back_off.leave(self)
+            for copy in self._open:
+                copy.cancel()
 
     def _may_send(self, until: float) -> bool:
         is_used_up = 0 < self._retry.attempts_max <= self._sent or (self._open and not self._is_repeatable)
         needed = REFUSAL_TIME if self._sent else 0
         return not is_used_up and not self._nodes.is_closed and until - time.monotonic() > needed
 
-    def _patience(self) -> float:
-        rounds = (self._sent - 1) // len(self._route.addresses()) if len(self._open) > 1 else 0
-        return ATTEMPT_TIMEOUT * (1 + min(rounds, 3)) + self._operation.ByteSize() / SLOW_LINE_BYTES_PER_SECOND
-
-    def _send(self, address: str, until: float) -> None:
-        self._caller.resends += self._sent > 0
+    def _new_copy(self, address: str, now: float, until: float) -> Copy:
+        rounds = min(self._sent // len(self._route.addresses()), 3) if self._open else 0
+        if self._sent:
+            self._caller.resends += 1
         self._sent += 1
         self._operation.map_epoch = self._nodes.map.epoch
-        sending = self._nodes.send(address, self._operation, until - time.monotonic())
-        self._open[asyncio.ensure_future(sending)] = address
+        data = self._operation.SerializeToString()
+        patience = ATTEMPT_TIMEOUT * (1 + rounds) + len(data) / SLOW_LINE_BYTES_PER_SECOND
+        copy = Copy(address, self._operation, data, not self._is_read, until, now + patience)
+        self._open.append(copy)
+        return copy
 
-    async def _take(self, asked: str | None, until: float | None) -> kv.Reply | None:
+    async def _send_directly(self, copy: Copy) -> kv.Reply | None:
+        """Returns the result, if it leaves nothing to do for the event loop. Otherwise the call is now on the loop."""
+        await hand_over(copy)
+        reply = copy.reply
+        if reply is not None and is_settled(reply) and reply.receipt.map_epoch <= self._nodes.map.epoch:
+            if self._back_off.is_calm:
+                self._nodes.learn(self._keyspace, copy.address, reply, copy.address in self._route.near)
+                return reply
+        is_unsent = reply is None and not self._caller.is_on_loop()
+        await self._caller.move_to_loop()
+        if is_unsent:
+            self._caller.sender.send(copy, self._verb, time.monotonic())
+        return None
+
+    def _is_failing_over(self) -> bool:
+        """After a leader's crash, the other nodes hold a request until they have a new one. So it needs no pause.
+
+        A program that limits the attempts relies on its pauses to outlast a fault.
+        """
+        is_early = self._sent < min(PROMPT_COPIES, len(self._route.addresses())) and not self._retry.attempts_max
+        return is_early and self._last_code in GONE and self._keyspace.mode == admin.MODE_CP
+
+    def _pop_answer(self) -> tuple[str, kv.Reply] | None:
+        for copy in self._open:
+            if copy.reply is not None:
+                self._open.remove(copy)
+                return copy.address, copy.reply
+        return None
+
+    async def _take(self, asked: str | None, until: float) -> kv.Reply | None:
         """Waits for the next answer. Returns the result of the operation, if that ends it."""
-        timeout = None if until is None else until - time.monotonic()
-        ended, _ = await asyncio.wait(self._open, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
-        if not ended:
-            self._nodes.avoid(self._keyspace.name, asked or "")
-            return None
-        task = ended.pop()
-        last = self._judge(self._open.pop(task), task.result())
-        if last is None and self._open and asked is not None:
-            await asyncio.wait(self._open, timeout=self._retry.back_off_min + REFUSAL_TIME)
-            return await self._take(None, time.monotonic()) if any(task.done() for task in self._open) else None
+        if not (answer := self._pop_answer()):
+            await self._caller.waits.for_any(self._open, until)
+            if not (answer := self._pop_answer()):
+                if asked:
+                    self._nodes.avoid(self._keyspace.name, asked)
+                return None
+        last = self._judge(*answer)
+        if last is None and self._open and asked:
+            until = min(time.monotonic() + self._retry.back_off_min + REFUSAL_TIME, self._open[0].until)
+            while time.monotonic() < until and any(copy.reply is None for copy in self._open):
+                await self._caller.waits.for_any(self._open, until)
+            return self._judge(*answer) if (answer := self._pop_answer()) else None
         return last
+
+    async def _take_last(self, until: float) -> kv.Reply | None:
+        if time.monotonic() < until:
+            return await self._take(None, until)
+        for copy in self._open:
+            if copy.expire:
+                copy.cancel()
+        return await self._take(None, math.inf)
 
     def _judge(self, address: str, reply: kv.Reply) -> kv.Reply | None:
         is_near = address in self._route.near
         self._nodes.learn(self._keyspace, address, reply, is_near)
-        _explain_unknown_level(self._operation, reply)
         if is_settled(reply):
-            if reply.receipt.read_path != kv.READ_PATH_LOCAL:
-                self._caller.back_offs[self._keyspace.name].served()
+            if not self._back_off.is_calm and reply.receipt.read_path != kv.READ_PATH_LOCAL:
+                self._back_off.served()
             return reply
+        _explain_unknown_level(self._operation, reply)
+        self._last_code = reply.code
         if reply.code in ABSENT:
             self._nodes.avoid(self._keyspace.name, address)
             if self._route.is_confined:  # no other node will tell that the region has new members
@@ -203,6 +266,9 @@ class Caller:
         self.deadline = deadline
         self.retry = retry
         self.resends = 0
+        self.sender = Sender(nodes)
+        self.waits = Waits()
+        self._home: tuple[int | None, asyncio.AbstractEventLoop] | None = None
         self.back_offs: dict[str, BackOff] = collections.defaultdict(BackOff)
         self._idle_lanes: list[_Lane] = []
         self._read_own = ReadOwn() if read_own else None
@@ -210,8 +276,19 @@ class Caller:
         nodes.on_new_map = self._wake_all
 
     def _wake_all(self) -> None:
-        for back_off in self.back_offs.values():
+        for back_off in self.back_offs.copy().values():
             back_off.wake()
+
+    def share(self, thread: threading.Thread, loop: asyncio.AbstractEventLoop) -> None:
+        """Lets calls begin on other threads than this one, which runs the client's event loop."""
+        self._home = thread.ident, loop
+
+    def is_on_loop(self) -> bool:
+        return self._home is None or self._home[0] == threading.get_ident()
+
+    async def move_to_loop(self) -> None:
+        if not self.is_on_loop():
+            await hand_over(None)
 
     def until(self, deadline: float | None) -> float:
         return time.monotonic() + min(self.deadline if deadline is None else deadline, BUDGET_MAX)
@@ -226,20 +303,26 @@ class Caller:
         begun, born = time.monotonic(), boot_time()
         end = self.until(BUDGET_MAX if sure and deadline is None else deadline)
         until = min(self.until(None), (begun + end) / 2) if sure else end
-        keyspace = await self.nodes.keyspace(operation.keyspace, until)
+        keyspace = self.nodes.keyspaces.get(operation.keyspace)
+        if keyspace is None or self._read_own or self.nodes.credentials.is_reload_due():
+            await self.move_to_loop()
+            keyspace = await self.nodes.keyspace(operation.keyspace, until)
         if sure and keyspace.mode != admin.MODE_CP:
             advice = ("give the increment a request id and retry until it is done"
                       if keyspace.merge == admin.MERGE_COUNTER else "retry the write if its outcome is unknown")
             raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace, which cannot look up whether an "
                           "unacknowledged write took effect", advice + ", or use a cp keyspace")
-        has_id = keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
-        lane = self._take_lane(operation) if has_id and not operation.request_id else None
+        lane = self._take_lane(operation) if _has_id(keyspace, operation) and not operation.request_id else None
         mark = self._read_own.demand(keyspace, operation) if self._read_own else 0
-        with self._history.follow(operation) as record:
+        recorded, last = self._history.begin(operation), None
+        try:
             reply = await _Attempts(self, keyspace, operation, retry or self.retry).run(until)
             if sure and reply.outcome == kv.OUTCOME_UNKNOWN:
                 reply = await self._settle(keyspace, operation, born, end)
-            record(reply)
+            last = reply
+        finally:
+            if recorded:
+                self._history.end(operation, recorded, last)
         if lane and reply.code == "unsupported" and await self._is_replaced(keyspace, until):
             operation.ClearField("op")
             return await self.call(operation, make, end - time.monotonic(), retry, sure)
@@ -247,28 +330,38 @@ class Caller:
         # an ap counter has taken for a request id, in a keyspace that has replaced the cp one.
         if lane and reply.outcome in (kv.OUTCOME_DONE, kv.OUTCOME_NOT_DONE) and not reply.version.hlc:
             self._idle_lanes.append(lane)
+        return self._finish(keyspace, operation, make, mark, born, reply)
 
-        def finish(last: kv.Reply) -> T:
-            if self._read_own:
-                self._read_own.note(keyspace, operation, last, mark)
-            try:
-                return make(last)
-            except Unknown as unknown:
-                unknown._resolve = resolve if has_id or _is_counted_once(keyspace, operation) else None
-                raise
+    def _finish(self, keyspace: admin.Keyspace, operation: kv.Operation, make: Callable[[kv.Reply], T], mark: int,
+                born: float, reply: kv.Reply) -> T:
+        if self._read_own:
+            self._read_own.note(keyspace, operation, reply, mark)
+        try:
+            return make(reply)
+        except Unknown as unknown:
+            if _has_id(keyspace, operation) or _is_counted_once(keyspace, operation):
+                unknown._resolve = functools.partial(self._resolve, keyspace, operation, make, mark, born)
+            raise
 
-        async def resolve(within: float | None) -> T:
-            return finish(await self._settle(keyspace, operation, born, self.until(within)))
-
-        return finish(reply)
+    async def _resolve(self, keyspace: admin.Keyspace, operation: kv.Operation, make: Callable[[kv.Reply], T], mark: int,
+                       born: float, within: float | None) -> T:
+        if self._home and not self.is_on_loop() and not self.nodes.is_closed:  # asked through another client
+            at_home = self._resolve(keyspace, operation, make, mark, born, within)
+            return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(at_home, self._home[1]))
+        reply = await self._settle(keyspace, operation, born, self.until(within))
+        return self._finish(keyspace, operation, make, mark, born, reply)
 
     def _take_lane(self, operation: kv.Operation) -> _Lane:
-        lane = self._idle_lanes.pop() if self._idle_lanes else _Lane(secrets.randbits(64) | 1, secrets.randbits(64))
+        try:
+            lane = self._idle_lanes.pop()
+        except IndexError:
+            lane = _Lane()
         operation.op.CopyFrom(lane.next())
         return lane
 
     async def _is_replaced(self, keyspace: admin.Keyspace, until: float) -> bool:
         """Whether the keyspace was dropped and created again, perhaps in the other mode."""
+        await self.move_to_loop()
         await self.nodes.fetch_map(until)
         return (await self.nodes.keyspace(keyspace.name, until)).id != keyspace.id
 

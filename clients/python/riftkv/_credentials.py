@@ -87,9 +87,12 @@ class Credentials:
         self._files, self._tls = files, grpc.ssl_channel_credentials(*files)
         return True
 
+    def is_reload_due(self) -> bool:
+        return self._folder is not None and time.monotonic() >= self._read_at + REREAD_AFTER
+
     def reload(self) -> bool:
         """Whether the files were renewed. A channel keeps the files with which it was made."""
-        if self._folder is None or time.monotonic() < self._read_at + REREAD_AFTER:
+        if self._folder is None or not self.is_reload_due():
             return False
         self._read_at = time.monotonic()
         try:

@@ -6,6 +6,7 @@ sent, so that the program may end at any moment.
 from __future__ import annotations
 
 import contextlib
+import errno
 import functools
 import hashlib
 import itertools
@@ -13,11 +14,10 @@ import json
 import os
 import secrets
 import sys
-import threading
 import time
 import weakref
 from pathlib import Path
-from typing import Any, Callable, Iterator
+from typing import Any
 
 from riftkv._errors import NotDone
 from riftkv._nodes import Nodes, refusal
@@ -140,7 +140,10 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
 
 
 class _File:
-    """All clients and threads of a process share one. Several processes may append."""
+    """All clients and threads of a process share one. Several processes may append.
+
+    It has no lock, because a signal handler may make a call while its thread is recording one.
+    """
 
     def __init__(self, path: str) -> None:
         try:
@@ -149,28 +152,30 @@ class _File:
             raise NotDone("io", f"RIFT_HISTORY: cannot write {path}: {error.strerror}") from None
         # Daemon threads may still record while the program exits.
         setattr(weakref.finalize(self, os.close, self._fd), "atexit", False)
-        self._lock = threading.Lock()
         self._numbers = itertools.count(secrets.randbits(29) << 24)  # no other process uses them
         self.idle: list[int] = []  # numbers of processes without an operation
         with contextlib.suppress(OSError):
             self.note("boot " + Path("/proc/sys/kernel/random/boot_id").read_text().strip())
 
     def number(self) -> int:
-        with self._lock:
-            return self.idle.pop() if self.idle else next(self._numbers)
+        try:
+            return self.idle.pop()
+        except IndexError:
+            return next(self._numbers)
 
     def note(self, what: str) -> None:
         self.write([{"time": time.monotonic_ns(), "process": "nemesis", "type": "info", "f": what, "value": []}])
 
     def write(self, lines: list[Line]) -> None:
         data = "".join(json.dumps(line, separators=(",", ":")) + "\n" for line in lines).encode()
-        with self._lock:
-            try:
-                if self._fd is not None and os.write(self._fd, data) != len(data):
-                    raise OSError("the disk is full")
-            except OSError as error:
-                self._fd = None
-                print(f"riftkv: cannot write to RIFT_HISTORY, so recording has stopped: {error}", file=sys.stderr)
+        try:
+            if (fd := self._fd) is not None and os.write(fd, data) != len(data):
+                raise OSError(errno.ENOSPC, "the disk is full")
+        except OSError as error:
+            if error.errno is None:  # a signal handler has raised it
+                raise
+            self._fd = None
+            print(f"riftkv: cannot write to RIFT_HISTORY, so recording has stopped: {error}", file=sys.stderr)
 
 
 @functools.lru_cache(maxsize=IDLE_FILES_MAX)
@@ -187,13 +192,10 @@ class History:
         if self._file:
             self._file.note(f"cluster {nodes.map.cluster.high:016x}{nodes.map.cluster.low:016x}")
 
-    @contextlib.contextmanager
-    def follow(self, operation: kv.Operation) -> Iterator[Callable[[kv.Reply], None]]:
-        """Records the call. Pass the reply to what this yields, or the outcome is unknown."""
-        replies = [refusal("timeout", "the call was cancelled", kv.OUTCOME_UNKNOWN)] if self._file else []
+    def begin(self, operation: kv.Operation) -> list[Line]:
+        """Records the call. If this returns any lines, pass them to end()."""
         if not self._file:
-            yield replies.append
-            return
+            return []
         now = time.monotonic_ns()
         common: Line = {"time": now, "type": "invoke", "ks": operation.keyspace, "node": self._node, "side": "none",
                         "level": LEVELS[operation.level], "sess": self._session, "seq": 0, "scheduled": now}
@@ -203,9 +205,11 @@ class History:
                 common["max_staleness_ms"] = operation.max_staleness_ms
         asked = [{**common, "process": self._file.number(), **_asked(step)} for step in _steps(operation)]
         self._file.write(asked)
-        try:
-            yield replies.append
-        finally:
-            ended = [_completion(line, _reply_to_step(operation, index, replies[-1])) for index, line in enumerate(asked)]
-            self._file.write(ended)
-            self._file.idle.extend(line["process"] for line in ended if line["type"] != "info")
+        return asked
+
+    def end(self, operation: kv.Operation, asked: list[Line], reply: kv.Reply | None) -> None:
+        assert self._file
+        last = refusal("timeout", "the call was cancelled", kv.OUTCOME_UNKNOWN) if reply is None else reply
+        ended = [_completion(line, _reply_to_step(operation, index, last)) for index, line in enumerate(asked)]
+        self._file.write(ended)
+        self._file.idle.extend([line["process"] for line in ended if line["type"] != "info"])

@@ -9,6 +9,12 @@ from typing import Awaitable, Callable
 from riftkv._errors import Failure, NotDone, Unknown
 
 IN_FLIGHT = 64
+# Small pairs get further workers while puts are quick. Behind a slow link or a rate limit, more
+# puts would only miss their deadlines.
+IN_FLIGHT_MAX = 256
+SMALL_PAIR_BYTES_MAX = 4096
+QUICK = 0.25
+QUICK_SHARE = 0.05  # of the deadline, if that is less
 BYTES_IN_FLIGHT = 16 * 2**20
 QUIET_FOR = 2.0
 REDRAW_AFTER = 0.2
@@ -31,15 +37,21 @@ class _Line:
 
 
 async def load(pairs: list[tuple[bytes, bytes]], put: Callable[[bytes, bytes], Awaitable[object]],
-               progress: Callable[[int], None] | None) -> int:
+               progress: Callable[[int], None] | None, deadline: float) -> int:
     tell = progress or _Line(len(pairs))
     waiting = enumerate(pairs)
     unwritten: dict[int, Failure] = {}
     ended = 0
+    largest = max((len(key) + len(value) for key, value in pairs), default=0)
+    least = max(min(IN_FLIGHT, len(pairs), BYTES_IN_FLIGHT // (largest + 1)), 1)
+    most = max(min(IN_FLIGHT_MAX, len(pairs) // 4), least) if largest <= SMALL_PAIR_BYTES_MAX else least
+    active, places = least, asyncio.Semaphore(least)
 
     async def work() -> None:
-        nonlocal ended
+        nonlocal ended, active
+        await places.acquire()
         for index, (key, value) in waiting:
+            began = time.monotonic()
             try:
                 await put(key, value)
             except Failure as failure:
@@ -47,9 +59,16 @@ async def load(pairs: list[tuple[bytes, bytes]], put: Callable[[bytes, bytes], A
                 await asyncio.sleep(0)  # a refusal may come without any wait
             ended += 1
             tell(ended)
+            is_quick = index not in unwritten and time.monotonic() - began < min(QUICK, deadline * QUICK_SHARE)
+            if is_quick and active < most and ended % 2:
+                active += 1
+                places.release()
+            elif not is_quick and active > least:
+                active -= 1
+                await places.acquire()
+        places.release()
 
-    largest = max((len(key) + len(value) for key, value in pairs), default=0)
-    workers = [asyncio.ensure_future(work()) for _ in range(max(min(IN_FLIGHT, BYTES_IN_FLIGHT // (largest + 1)), 1))]
+    workers = [asyncio.ensure_future(work()) for _ in range(most)]
     try:
         await asyncio.gather(*workers)
     finally:

@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 import os
 import re
+import secrets
 import threading
 import time
 import weakref
@@ -32,9 +33,9 @@ CHANNEL_OPTIONS = [
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 30_000),
     ("grpc.http2.ping_timeout_ms", 30_000),  # newer versions of gRPC use this one instead
-    ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
 ]
+EXECUTE = "/riftkv.v1.KvService/Execute"
 MAP_PATIENCE = 0.7  # for one node; then the next is asked
 CALLS_END_WITHIN = 120.0  # longer than the largest budget
 MAP_RETRY = 0.05
@@ -66,11 +67,11 @@ def _describe_connection_failure(details: str) -> str:
     return "no connection: nothing listens on this port" if "refused" in details else "no connection"
 
 
-def _is_connected(channel: Any) -> bool:
-    """The public form of this call needs a thread for each channel. Without it, every write is probed."""
+def is_connected(channel: Any, connects: bool = False) -> bool:
+    """The public form of this call needs a thread for each channel. Without it, calls are only slower."""
     try:
-        return bool(channel._channel.check_connectivity_state(False) == grpc.ChannelConnectivity.READY.value[0])
-    except AttributeError:
+        return bool(channel._channel.check_connectivity_state(connects) == grpc.ChannelConnectivity.READY.value[0])
+    except (AttributeError, TypeError):
         return False
 
 
@@ -91,9 +92,12 @@ def reply_of(address: str, error: Any, is_write: bool = False) -> kv.Reply:
     return refusal("disconnected", f"{address}: {details}", kv.OUTCOME_UNKNOWN)
 
 
-def _tell(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *arguments: object) -> None:
-    with contextlib.suppress(RuntimeError):  # the loop is closed, so nobody waits
+def tell(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *arguments: object) -> None:
+    try:
         loop.call_soon_threadsafe(callback, *arguments)
+    except RuntimeError:
+        if not loop.is_closed():  # otherwise nobody waits
+            raise
 
 
 class Stream:
@@ -109,12 +113,12 @@ class Stream:
     def _read(self, loop: asyncio.AbstractEventLoop) -> None:
         try:
             for response in self._call:
-                _tell(loop, self._replies.put_nowait, response.reply)
+                tell(loop, self._replies.put_nowait, response.reply)
                 self._room.acquire()
             last = refusal("disconnected", f"{self.address}: the watch has ended")
         except grpc.RpcError as error:
             last = reply_of(self.address, error)
-        _tell(loop, self._replies.put_nowait, last)
+        tell(loop, self._replies.put_nowait, last)
 
     async def next(self) -> kv.Reply:
         reply = await self._replies.get()
@@ -139,18 +143,22 @@ def _check_fork() -> None:
 
 class Nodes:
     def __init__(self, endpoints: Sequence[str], pinned: bool, credentials: Credentials, region: str = "") -> None:
-        self._credentials = credentials
+        self.credentials = credentials
         self._endpoints = list(endpoints)
         self.is_pinned = pinned
+        # Channels with equal options and no TLS share a connection. So those of one client do, and no others.
+        self._options = [*CHANNEL_OPTIONS, ("riftkv.client", secrets.token_hex(8))]
         self._channels: dict[str, Any] = {}
         self._old_channels: list[Any] = []  # from before the last renewal; they may still have calls
-        self._renewed_at = 0.0
+        self.renewed_at = 0.0
         self._favourites: dict[str, str] = {}  # by keyspace
         self._avoided_until: dict[str, float] = {}  # by address
         self._left: set[str] = set()  # the addresses of members that are leaving or have left
         self._last_heard = endpoints[0]
         self._refresh: asyncio.Task[None] | None = None
         self.map = admin.Catalog()
+        self.keyspaces: dict[str, admin.Keyspace] = {}  # of the map
+        self._address_of: dict[int, str] = {}  # its members
         #: If unnamed, that of the node which gave the first map. Later maps do not change it.
         self.region = region
         self._first_source = 0  # that node; the cluster may get its regions later
@@ -205,14 +213,16 @@ class Nodes:
 
     def learn(self, keyspace: admin.Keyspace, address: str, reply: kv.Reply, is_near: bool = False) -> None:
         """Prefers the node that has served a request, or the leader if there is only one."""
-        if reply.outcome == kv.OUTCOME_DONE and is_near:  # no evidence that it can reach a leader
+        receipt, is_done = reply.receipt, reply.outcome == kv.OUTCOME_DONE
+        is_map_old = receipt.map_epoch > self.map.epoch
+        if is_done and is_near:  # no evidence that it can reach a leader
             self._avoided_until.pop(address, None)
-            if reply.receipt.map_epoch > self.map.epoch:
+            if is_map_old:
                 self._last_heard = address  # the refresh begins there
-        elif reply.outcome == kv.OUTCOME_DONE:
+        elif is_done:
             self._last_heard = address
-            self._favourites[keyspace.name] = self._leader(keyspace, reply.receipt) or address
-        if reply.receipt.map_epoch > self.map.epoch:
+            self._favourites[keyspace.name] = self._leader(keyspace, receipt) or address
+        if is_map_old:
             self.refresh_map()
 
     def refresh_map(self) -> None:
@@ -222,7 +232,7 @@ class Nodes:
     def _leader(self, keyspace: admin.Keyspace, receipt: kv.Receipt) -> str | None:
         if self.is_pinned or len(keyspace.partitions) > 1 or receipt.served_by != receipt.leader:
             return None
-        address = next((member.client_address for member in self.map.members if member.node == receipt.leader), "")
+        address = self._address_of.get(receipt.leader, "")
         # Other nodes may reach a leader that this client does not.
         return address if self._avoided_until.get(address, 0) < time.monotonic() else None
 
@@ -232,12 +242,10 @@ class Nodes:
 
     async def keyspace(self, name: str, until: float) -> admin.Keyspace:
         """Fetches the map again if it lacks the keyspace, which may be new."""
-        for is_fresh in (False, True):
-            if is_fresh:
-                await self.fetch_map(until)
-            for keyspace in self.map.keyspaces:
-                if keyspace.name == name:
-                    return keyspace
+        if name not in self.keyspaces:
+            await self.fetch_map(until)
+        if name in self.keyspaces:
+            return self.keyspaces[name]
         raise NotDone("unknown_keyspace", f"there is no keyspace '{name}'", "list keyspaces with `rift keyspace ls`")
 
     async def fetch_map(self, until: float) -> None:
@@ -247,8 +255,8 @@ class Nodes:
             if address in errors:
                 await asyncio.sleep(min(MAP_RETRY, left))
             try:
-                call = self._channel(address).unary_unary("/riftkv.v1.AdminService/Catalog", *_coders(admin.CatalogResponse))
-                asked = call.future(admin.CatalogRequest(), min(patience, left), self._credentials.metadata(address))
+                call = self.channel(address).unary_unary("/riftkv.v1.AdminService/Catalog", *_coders(admin.CatalogResponse))
+                asked = call.future(admin.CatalogRequest(), min(patience, left), self.credentials.metadata(address))
                 fetched = await _ended(asked)
                 why_not = self._why_not(fetched.catalog)
                 if not why_not:
@@ -281,6 +289,8 @@ class Nodes:
         staying = {member.node for member in active}
         self._left |= {member.client_address for member in (*self.map.members, *fetched.members) if member.node not in staying}
         self._left -= {member.client_address for member in active}
+        self._address_of = {member.node: member.client_address for member in fetched.members}
+        self.keyspaces = {keyspace.name: keyspace for keyspace in fetched.keyspaces}
         self.map = fetched
 
     def _find_region(self, source: int) -> None:
@@ -297,18 +307,18 @@ class Nodes:
         return "the node at this address belongs to another cluster" if is_other else ""
 
     async def send(self, address: str, operation: kv.Operation, timeout: float) -> kv.Reply:
-        """One copy of a request. An error of gRPC is returned as a reply too."""
+        """One copy of a request, by a call of its own. An error of gRPC is returned as a reply too."""
         is_write = operation.WhichOneof("verb") not in READS
-        if is_write and not self.is_closed and not _is_connected(self._channel(address)):
+        if is_write and not self.is_closed and not is_connected(self.channel(address)):
             until = time.monotonic() + timeout
             if (unreachable := await self._probe(address, timeout if self.is_pinned else timeout / 2)) is not None:
                 return unreachable
             timeout = until - time.monotonic()
         if self.is_closed:
             return refusal(closing().code, closing().why)
-        call = self._channel(address).unary_unary("/riftkv.v1.KvService/Execute", *_coders(kv.ExecuteResponse))
+        call = self.channel(address).unary_unary(EXECUTE, *_coders(kv.ExecuteResponse))
         try:
-            asked = call.future(kv.ExecuteRequest(operation=operation), timeout, self._credentials.metadata(address))
+            asked = call.future(kv.ExecuteRequest(operation=operation), timeout, self.credentials.metadata(address))
             reply: kv.Reply = (await _ended(asked)).reply
         except grpc.RpcError as error:
             return reply_of(address, error, is_write)
@@ -316,29 +326,32 @@ class Nodes:
 
     async def _probe(self, address: str, timeout: float) -> kv.Reply | None:
         """Connects by a call that changes nothing. If that fails, the write is certainly not sent."""
-        call = self._channel(address).unary_unary("/grpc.health.v1.Health/Check")
+        call = self.channel(address).unary_unary("/grpc.health.v1.Health/Check")
         try:
-            await _ended(call.future(b"", timeout, self._credentials.metadata(address)))
+            await _ended(call.future(b"", timeout, self.credentials.metadata(address)))
         except grpc.RpcError as error:
             if error.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED):
                 return refusal("unreachable", reply_of(address, error).why)
         return None
 
     def watch(self, address: str, operation: kv.Operation) -> Stream:
-        call = self._channel(address).unary_stream("/riftkv.v1.KvService/Watch", *_coders(kv.ExecuteResponse))
-        return Stream(address, call(kv.ExecuteRequest(operation=operation), metadata=self._credentials.metadata(address)))
+        call = self.channel(address).unary_stream("/riftkv.v1.KvService/Watch", *_coders(kv.ExecuteResponse))
+        return Stream(address, call(kv.ExecuteRequest(operation=operation), metadata=self.credentials.metadata(address)))
 
-    def _channel(self, address: str) -> Any:
+    def channel(self, address: str) -> Any:
         if self.is_closed:
             raise closing()
-        if self._credentials.reload():
-            while self._old_channels and time.monotonic() > self._renewed_at + CALLS_END_WITHIN:
+        if self.credentials.reload():
+            while self._old_channels and time.monotonic() > self.renewed_at + CALLS_END_WITHIN:
                 self._old_channels.pop().close()
             self._old_channels += self._channels.values()
-            self._channels, self._renewed_at = {}, time.monotonic()
+            self._channels, self.renewed_at = {}, time.monotonic()
         if address not in self._channels:
-            self._channels[address] = self._credentials.channel(address, CHANNEL_OPTIONS)
+            self._channels[address] = self.new_channel(address)
         return self._channels[address]
+
+    def new_channel(self, address: str) -> Any:
+        return self.credentials.channel(address, self._options)
 
     def close(self) -> None:
         self.is_closed = True
@@ -356,7 +369,7 @@ async def _ended(call: Any) -> Any:
     """Waits for a future of gRPC. If the waiting task is cancelled, so is the call."""
     has_ended = asyncio.Event()
     loop = asyncio.get_running_loop()
-    call.add_done_callback(lambda _: _tell(loop, has_ended.set))
+    call.add_done_callback(lambda _: tell(loop, has_ended.set))
     try:
         await has_ended.wait()
         return call.result()

@@ -10,14 +10,19 @@ from riftkv.v1 import kv_pb2 as kv
 class Route:
     def __init__(self, nodes: Nodes, keyspace: admin.Keyspace, operation: kv.Operation) -> None:
         self._nodes = nodes
+        #: In another region, LOCAL_MAJORITY would mean other replicas, and miss this client's writes.
+        self.is_confined = False
+        #: The addresses in the region that get the first copies, one each.
+        self.near: list[str] = []
+        if not nodes.has_region:
+            self._planned = [nodes.favourite(keyspace.name)]
+            return
         is_read, is_ap = operation.WhichOneof("verb") in READS, keyspace.mode == admin.MODE_AP
         default = (keyspace.regional_read or keyspace.read) if is_read else (keyspace.regional_write or keyspace.write)
         level = operation.level or (kv.LEVEL_ONE if is_ap and operation.HasField("scan") else default)
-        #: In another region, LOCAL_MAJORITY would mean other replicas, and miss this client's writes.
-        self.is_confined = nodes.has_region and is_ap and level == kv.LEVEL_LOCAL_MAJORITY
-        prefers_region = nodes.has_region and (is_ap or (is_read and level != kv.LEVEL_ALL))
-        #: The addresses in the region that get the first copies, one each.
-        self.near = nodes.in_region(keyspace, every=self.is_confined) if prefers_region else []
+        self.is_confined = is_ap and level == kv.LEVEL_LOCAL_MAJORITY
+        if is_ap or (is_read and level != kv.LEVEL_ALL):
+            self.near = nodes.in_region(keyspace, every=self.is_confined)
         self._planned = list(self.near)
         if not self.is_confined:
             favourite = nodes.favourite(keyspace.name)

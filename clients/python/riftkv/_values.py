@@ -2,10 +2,11 @@
 from __future__ import annotations
 
 import enum
+import functools
 import math
 import re
 from dataclasses import dataclass, field
-from typing import Literal, TypeVar, Union
+from typing import Any, Literal, TypeVar, Union
 
 from riftkv.v1 import kv_pb2 as kv
 
@@ -58,12 +59,12 @@ class Level(enum.IntEnum):
             raise ValueError(f"unknown consistency level {name!r}; use one of {', '.join(Level.__members__)}") from None
 
 
+_LEVELS = {int(level): level for level in Level}
+
+
 def to_level(number: int) -> Level:
     """A level that only newer nodes know is UNSPECIFIED."""
-    try:
-        return Level(number)
-    except ValueError:
-        return Level.UNSPECIFIED
+    return _LEVELS.get(number) or _LEVELS[0]
 
 
 @dataclass(frozen=True)
@@ -84,8 +85,9 @@ class Version:
 
     @staticmethod
     def _of(message: kv.Version) -> Version:
-        stamp = message.hlc, message.dot_node, message.dot_incarnation, message.dot_sequence
-        return Version(message.modify_revision, stamp if message.hlc else ())
+        hlc = message.hlc
+        stamp = (hlc, message.dot_node, message.dot_incarnation, message.dot_sequence) if hlc else ()
+        return Version(message.modify_revision, stamp)
 
 
 @dataclass(frozen=True)
@@ -107,9 +109,14 @@ class Receipt:
     @staticmethod
     def _of(message: kv.Receipt) -> Receipt:
         bound = message.staleness_bound_ns / 1e9 if message.HasField("staleness_bound_ns") else None
-        return Receipt(to_level(message.asked), to_level(message.reached), tuple(message.acknowledged_by), message.served_by,
-                       message.leader, bound, message.hints_left, message.superseded, message.duplicate,
-                       message.degraded, message.region)
+        return _receipt(message.asked, message.reached, tuple(message.acknowledged_by[:]), message.served_by, message.leader,
+                        bound, message.hints_left, message.superseded, message.duplicate, message.degraded, message.region)
+
+
+@functools.lru_cache(maxsize=256)
+def _receipt(asked: int, reached: int, *others: Any) -> Receipt:
+    """Most receipts are equal, and a frozen dataclass is slow to make."""
+    return Receipt(to_level(asked), to_level(reached), *others)
 
 
 @dataclass(frozen=True)

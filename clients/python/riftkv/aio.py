@@ -147,7 +147,10 @@ class Keyspace:
     def _operation(self, key: Data, level: Level, request_id: str = "", **verb: Any) -> kv.Operation:
         if not isinstance(level, Level):
             raise TypeError(f"level must be a riftkv.Level, such as Level.MAJORITY, not {level!r}")
-        return kv.Operation(keyspace=self.name, key=to_bytes(key), level="LEVEL_" + level.name, request_id=request_id, **verb)
+        operation = kv.Operation(keyspace=self.name, key=to_bytes(key), **verb)
+        if level or request_id:  # even a default takes time to set
+            operation.MergeFrom(kv.Operation(level="LEVEL_" + level.name, request_id=request_id))
+        return operation
 
     def _read(self, key: Data, level: Level, max_staleness: float | None, **verb: Any) -> kv.Operation:
         operation = self._operation(key, level, **verb)
@@ -215,8 +218,12 @@ class Keyspace:
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
                   request_id: str = "", context: bytes = b"") -> Written:
         """Sets the value of a key. ap with siblings: adds one, which replaces those of `context`."""
-        put = kv.PutOperation(value=to_bytes(value), ttl_ms=to_ms(ttl))
-        operation = self._operation(key, level, request_id, put=put, context=context)
+        operation = self._operation(key, level, request_id)
+        operation.put.value = to_bytes(value)
+        if ttl is not None:
+            operation.put.ttl_ms = to_ms(ttl)
+        if context:
+            operation.context = context
         return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry, sure)
 
     async def delete(self, key: Data, *, level: Level = Level.UNSPECIFIED, deadline: float | None = None,
@@ -241,7 +248,8 @@ class Keyspace:
         listed = pairs_of(pairs)
         await self._caller.nodes.keyspace(self.name, self._caller.until(deadline))
         return await load(listed, lambda key, value: self.put(
-            key, value, ttl=ttl, level=level, deadline=deadline, retry=retry, sure=sure), progress)
+            key, value, ttl=ttl, level=level, deadline=deadline, retry=retry, sure=sure), progress,
+            self._caller.deadline if deadline is None else deadline)
 
     async def cas(self, seen: Item, value: Data, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
