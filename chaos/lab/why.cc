@@ -69,7 +69,7 @@ std::string moral_of_failure(const Ended& ended, const Circumstances& around, bo
   }
   if (mark == Mark::election) {
     return std::string("All requests go through the leader, and the majority was electing a new one. That takes ") +
-           (around.situation.geography.empty() ? "about a second. " : "a second and a few round trips. ") +
+           (around.situation.geography.empty() ? "up to about a second. " : "up to a second and a few round trips. ") +
            (may_have_written ? "The write may still take effect." : "A real client would try again.");
   }
   if (may_have_written)

@@ -358,9 +358,41 @@ void SimNetwork::node_gone(NodeId node) {
   for (const auto& [key, id] : current_) {
     if (std::get<0>(key) == node) dialled.push_back(id);
   }
+  if (port(node)->has_machine_) {
+    for (const env::ConnectionId id : answered) refuse_redial(connections_.at(id));
+  }
   ports_.erase(node);
   for (const env::ConnectionId id : dialled) sender_gone(id);
   for (const env::ConnectionId id : answered) close(id, Redial::yes);
+}
+
+// The end of the connection travels to the dialling node, and two probes travel there and back
+// (transport/redial.h). A cut swallows them, and a process that has restarted accepts them.
+void SimNetwork::refuse_redial(const Connection& lost) {
+  const NodeId from = std::get<0>(lost.key);
+  if (!lost.up || std::get<2>(lost.key) != env::Lane::control) return;
+  const auto quality = qualities_.find({lost.to, from});
+  const Duration one_way =
+      delay() + geography().one_way(lost.to, from) + (quality != qualities_.end() ? quality->second.delay : Duration());
+  world_.after(5 * one_way, [this, from, peer = std::get<1>(lost.key), to = lost.to, life = incarnations_.at(from)] {
+    if (port(to) == nullptr && !is_cut(from, to) && !is_cut(to, from) && incarnations_.at(from) == life)
+      report_refusal(from, peer);
+  });
+}
+
+void SimNetwork::report_refusal(NodeId from, NodeId peer) {
+  Port* sender = port(from);
+  if (sender == nullptr || sender->events_ == nullptr || !sender->dialled_.contains(peer)) return;
+  sender->executor_.post([sender, peer] { sender->events_->link_refused(peer); });
+}
+
+void SimNetwork::feign_death(NodeId node, NodeId observer) {
+  for (const env::Lane lane : lanes) {
+    for (const Key& key : {Key(node, observer, lane), Key(observer, node, lane)}) {
+      if (const auto it = current_.find(key); it != current_.end()) close(it->second, Redial::yes);
+    }
+  }
+  report_refusal(observer, node);
 }
 
 std::uint64_t SimNetwork::slowed(NodeId from, NodeId to) const {

@@ -70,6 +70,9 @@ class SimNetwork {
   void heal();
   // Heals only these links.
   void restore(const std::set<std::pair<NodeId, NodeId>>& links);
+  // Makes a living `node` look dead to `observer`, as a firewall does that rejects their packets
+  // for a moment.
+  void feign_death(NodeId node, NodeId observer);
   void set_quality(NodeId from, NodeId to, const LinkQuality& quality);
   void reset_qualities();
   // The watcher sees every frame just before the receiver does. Pass an empty one to stop.
@@ -124,6 +127,8 @@ class SimNetwork {
   void close(env::ConnectionId id, Redial redial);
   void sender_gone(env::ConnectionId id);
   void node_gone(NodeId node);
+  void refuse_redial(const Connection& lost);
+  void report_refusal(NodeId from, NodeId peer);
   Connection* find(env::ConnectionId id);
   Port* receiver(const Connection& connection) const;
   Port* port(NodeId node) const;
@@ -160,6 +165,8 @@ class SimNetwork::Port final : public env::Network {
   void dial(NodeId peer, const std::string& address) override;
   void forget(NodeId peer) override;
   bool send(NodeId peer, env::Lane lane, Bytes frame) override;
+  // The machine goes down with the process, so nothing will refuse the peers' new connections.
+  void lose_machine() { has_machine_ = false; }
 
  private:
   friend class SimNetwork;
@@ -174,6 +181,7 @@ class SimNetwork::Port final : public env::Network {
   Fuse* fuse_;
   env::NetworkEvents* events_ = nullptr;
   Bytes hello_;
+  bool has_machine_ = true;
   std::map<NodeId, Dialled> dialled_;
 };
 

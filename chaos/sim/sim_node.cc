@@ -98,6 +98,7 @@ void SimNode::crash(SimDisk::Crash kind) {
   world_.tell(
       fmt::format("{}  {}", to_string(options_.id), kind == SimDisk::Crash::kill ? "is killed" : "loses power"));
   node_.reset();
+  if (port_ && kind != SimDisk::Crash::kill) port_->lose_machine();
   port_.reset();
   executor_.reset();
   disk_.crash(kind);

@@ -13,6 +13,16 @@ namespace {
 
 constexpr std::uint32_t redirects_max = 3;  // in a row; then the operation backs off
 
+// The second copy may still be forwarded to the dead leader.
+constexpr std::uint32_t prompt_copies_max = 3;
+
+// True if a connection has failed, and another replica is worth asking without a pause. If the
+// leader has died, that replica holds the request until there is a new one.
+bool has_lost_one_node(const Response& response, const topology::Partition* partition, const Router& router, Time now) {
+  if (partition == nullptr || (response.code != Code::unreachable && response.code != Code::disconnected)) return false;
+  return std::ranges::any_of(partition->owners, [&](NodeId owner) { return !router.is_suspect(owner, now); });
+}
+
 // Only a partition that keeps a dedup window for this client gives such an answer to its writes.
 bool proves_window(const Response& response) {
   return response.outcome == Outcome::done || response.code == Code::condition_failed || response.receipt.duplicate;
@@ -98,6 +108,11 @@ void Caller::take(Response response, Time now) {
   if (is_temporary && open.op && session(open.partition).client() == open.op->client)
     session(open.partition).note_refusal(response);
   if (next == Next::redirect) return redirect(open, node, now);
+  // A limited number of copies may need its pauses to outlast an election.
+  const bool may_hurry = !options_.pinned && open.retry.attempts_max == 0 && open.sent < prompt_copies_max;
+  if (next == Next::back_off && may_hurry && open.mode == Mode::cp &&
+      has_lost_one_node(response, catalog()->partition(open.partition), router_, now))
+    return route(open, now);
   apply(open, next, std::move(response), now);
 }
 

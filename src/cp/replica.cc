@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
+#include "cp/members/succession.h"
 #include "cp/storage/start.h"
 #include "topology/regions.h"
 
@@ -146,6 +147,7 @@ void CpReplica::submit(std::span<Request> requests, Turn& turn) {
 }
 
 void CpReplica::receive(NodeId from, env::Lane, const Bytes& bytes, Turn& turn) {
+  if (bytes.empty()) return run(turn, [&](Round& round) { return replace_if_leader(from, core_, round); });
   auto message = wire::decode<wire::CpMessage>(bytes);
   if (!message) {
     ++core_.counters.messages_dropped;

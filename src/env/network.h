@@ -34,6 +34,9 @@ class NetworkEvents {
   // The connection that this node has dialled to `peer` came up or went down.
   virtual void link_up(NodeId peer, Lane lane) = 0;
   virtual void link_down(NodeId peer, Lane lane) = 0;
+  // After link_down() of the control lane, the peer's address has refused new connections. Its
+  // process has probably ended. A cut link or a dead machine is silent, and is not reported.
+  virtual void link_refused(NodeId peer) = 0;
 };
 
 // Called on the shard's thread.

@@ -141,6 +141,8 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void closed(env::ConnectionId connection) override;
   void link_up(NodeId peer, env::Lane lane) override;
   void link_down(NodeId peer, env::Lane lane) override;
+  void link_refused(NodeId peer) override;
+  void on_process_ended(NodeId peer);
   void on_disconnect(NodeId peer, env::Lane lane);
   void on_node_message(env::ConnectionId connection, NodeId from, const Bytes& message);
   void store_stamp_time(const Now& now);

@@ -49,11 +49,31 @@ void Raft::become_follower(Term term, NodeId leader, Reason reason, Time now) {
   report_change(reason);
 }
 
+// One turn is enough. A voter puts off its turn only for a log that is at least as new as its own,
+// so one with the newest log asks. If that election fails, the usual timeouts follow.
+Result<void> Raft::replace_leader(std::size_t ahead, const Context& context) {
+  auto* follower = std::get_if<Follower>(&state_);
+  if (follower == nullptr || follower->leader == NodeId(0)) return {};
+  MARK(context.recorder, "raft.leader_gone");
+  const auto refused = std::move(follower->refused);
+  const Time timeout = election_timer_.deadline();
+  become_follower(hard_state_.term, NodeId(0), Reason::leader_gone, context.now);
+  election_timer_.await_turn(ahead, timeout, context.now);
+  // Other voters may have had the hint earlier. They still wait for a better answer.
+  for (const auto& [from, early] : refused) {
+    if (context.now - early.at > options_.election_timeout_min / 2 + 2 * round_trip()) continue;
+    MARK(context.recorder, "raft.pre_vote_answered_again");
+    TRY(on(from, early.request, context));
+  }
+  return tick(context);
+}
+
 // A pre-candidate changes no term, here or elsewhere. So a node that is cut off does not raise its
 // term, however long it stays in this role.
 void Raft::become_pre_candidate(Reason reason, const Context& context) {
   const Term campaign = next(std::max(hard_state_.term, campaign_floor_));
   state_ = PreCandidate{.campaign = campaign, .answers = {{options_.self, true}}};
+  if (election_timer_.awaits_turn()) reason = Reason::leader_gone;
   restart_election_timer(context.now);
   report_change(reason);
   for (const NodeId voter : config()->all_voters()) {
@@ -145,6 +165,8 @@ Result<void> Raft::on(NodeId from, const PreVote& message, const Context& contex
   // A replica that has given way keeps its full timeout, or it would spoil the other's election.
   if (!live && !fresh && gives_way_ && leader() != NodeId(0) && options_.standby_interval > Duration::zero())
     election_timer_.hasten(context.now);
+  if (auto* follower = std::get_if<Follower>(&state_); follower != nullptr && live)
+    follower->refused[from] = {.request = message, .at = context.now};
   return {};
 }
 
@@ -159,7 +181,11 @@ void Raft::give_way_to(NodeId other, const PreVote& request, Time now) {
     if (request.term < own->campaign || (!longer && options_.self < other)) return;
     become_follower(hard_state_.term, NodeId(0), Reason::gave_way, now);
   } else if (std::holds_alternative<Follower>(state_)) {
+    const bool had_turn = election_timer_.awaits_turn();
+    const Time turn = std::max(now, election_timer_.deadline());
     restart_election_timer(now);
+    // The sender may be deaf, or die too. Then the turns go on in the same order, two rounds later.
+    if (had_turn) election_timer_.await_turn(2 * config()->voters.size(), election_timer_.deadline(), turn);
   } else {
     return;
   }

@@ -9,6 +9,7 @@ namespace rift::raft {
 // Pre-votes and heartbeats do not wait for it.
 void ElectionTimer::restart(Role role, NodeId leader, Time now) {
   is_hastened_ = false;
+  awaits_turn_ = false;
   deadline_ = now + rng_.between(timeout_min_ + round_trip_, timeout_max_ + 2 * round_trip_);
   if (leader == NodeId(0) && role != Role::pre_candidate) deadline_ += disk_time_;
   if (role == Role::candidate) {
@@ -24,6 +25,13 @@ void ElectionTimer::restart(Role role, NodeId leader, Time now) {
 void ElectionTimer::hasten(Time now) {
   constexpr int speed_up = 4;
   if (!std::exchange(is_hastened_, true) && deadline_ > now) deadline_ = now + (deadline_ - now) / speed_up;
+}
+
+// A turn covers a pre-vote and the write of the candidate's own vote.
+void ElectionTimer::await_turn(std::size_t ahead, Time latest, Time now) {
+  constexpr Duration turn_min = std::chrono::milliseconds(5);
+  awaits_turn_ = true;
+  deadline_ = std::min(latest, now + static_cast<int>(ahead) * (turn_min + round_trip_ + disk_time_));
 }
 
 void ElectionTimer::begin_write(const SelfAck& ack, Time now) {

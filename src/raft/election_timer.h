@@ -23,6 +23,9 @@ class ElectionTimer {
   // Lets most of the remaining time pass at once. Timers of several replicas keep their order.
   // It has an effect only once after each restart().
   void hasten(Time now);
+  // Expires when `ahead` other replicas have had the time to win, or at `latest`.
+  void await_turn(std::size_t ahead, Time latest, Time now);
+  bool awaits_turn() const { return awaits_turn_; }  // until the next restart()
   // To the most distant member. It lengthens the timeouts from the next restart() on.
   void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
   Duration round_trip() const { return round_trip_; }
@@ -52,6 +55,7 @@ class ElectionTimer {
   Rng rng_;
   Time deadline_{};
   bool is_hastened_ = false;
+  bool awaits_turn_ = false;
   std::optional<Write> write_;
   Duration disk_time_{};
   Duration vote_delay_{};

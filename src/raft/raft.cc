@@ -165,7 +165,7 @@ Result<void> Raft::log_durable(const SelfAck& ack, const Context& context) {
   }
   if (is_leader()) {
     TRY(advance_commit(context));
-  } else {
+  } else if (!election_timer_.awaits_turn()) {
     // A slow disk must not make the timers of all replicas expire together.
     restart_election_timer(context.now);
   }

@@ -91,6 +91,9 @@ class Raft {
   Result<void> tick(const Context& context);  // due at next_wake(); earlier calls do no harm
   bool is_credible(Term term) const;          // whether a peer of this group can be in that term
   Result<void> log_durable(const SelfAck& ack, const Context& context);
+  // The leader's process seems to have ended. This follower forgets it, and asks for pre-votes once
+  // `ahead` other voters have had their turn. Safety does not need the hint to be true.
+  Result<void> replace_leader(std::size_t ahead, const Context& context);
   // Starts a leadership transfer to a voter. The leader tells it to campaign once it has the
   // whole log, and gives up after one minimum election timeout. Until then proposals are refused
   // with not_leader, and reads go on. `why` becomes the reason of the role change.
@@ -143,8 +146,9 @@ class Raft {
   Role role() const;
   bool is_leader() const { return role() == Role::leader; }
   Term term() const { return hard_state_.term; }
-  NodeId vote() const { return hard_state_.vote; }  // in term(); 0: none
-  NodeId leader() const;                            // 0: unknown
+  NodeId vote() const { return hard_state_.vote; }         // in term(); 0: none
+  NodeId leader() const;                                   // 0: unknown
+  Reason last_reason() const { return reported_.reason; }  // of the last RoleChange
   // How long the last timed write took to become durable.
   Duration disk_time() const { return election_timer_.disk_time(); }
   Duration round_trip() const { return election_timer_.round_trip(); }
@@ -169,10 +173,15 @@ class Raft {
   bool has_quorum_contact(Time now) const;
 
  private:
+  struct RefusedPreVote {
+    PreVote request{};
+    Time at{};
+  };
   struct Follower {
     NodeId leader{};
     bool ack_due = false;
-    Heartbeat last_heartbeat{};  // of this leader
+    Heartbeat last_heartbeat{};                  // of this leader
+    std::map<NodeId, RefusedPreVote> refused{};  // because the leader seemed to live
   };
   struct PreCandidate {
     Term campaign{};  // the term in which it would campaign

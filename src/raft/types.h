@@ -109,6 +109,7 @@ enum class Reason : std::uint8_t {
   preferred,       // the cluster map prefers another leader
   removed,         // the leader is no voter of the configuration that it committed
   installed,       // a candidate installed a snapshot instead
+  leader_gone,     // the leader's process seems to have ended
 };
 
 std::string_view to_string(EntryKind kind);

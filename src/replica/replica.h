@@ -21,6 +21,7 @@ class Replica {
   // watch gets several, until it ends: all but the final one have Reply::last = false.
   virtual void submit(std::span<Request> requests, Turn& turn) = 0;
   // Takes one message for this partition, encoded by wire and untrusted until it is decoded.
+  // A cp replica gets an empty one after the last message of a process that seems to have ended.
   virtual void receive(NodeId from, env::Lane lane, const Bytes& message, Turn& turn) = 0;
   // The batch for which the replica called Turn::when_durable(mark) is on disk, with all earlier
   // ones. Marks come back in their order.

@@ -41,6 +41,9 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   void link_down(NodeId peer, env::Lane lane) {
     post([=](env::NetworkEvents& events) { events.link_down(peer, lane); });
   }
+  void link_refused(NodeId peer) {
+    post([=](env::NetworkEvents& events) { events.link_refused(peer); });
+  }
 
  private:
   template <class F>

@@ -4,6 +4,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include <chrono>
+#include <utility>
 
 #include "base/steady.h"
 #include "base/wall.h"
@@ -12,13 +13,13 @@
 #include "transport/completion.h"
 #include "transport/packer.h"
 #include "transport/patience.h"
+#include "transport/redial.h"
 
 namespace rift::transport {
 namespace {
 
 using std::chrono::milliseconds;
 
-constexpr Duration reopen_delay = milliseconds(50);    // after the connection was lost
 constexpr Duration refused_delay = milliseconds(500);  // after the peer has refused it
 
 const char* lane_name(env::Lane lane) {
@@ -73,13 +74,14 @@ class StreamLink final : public Link {
   }
 
   void dial() {
-    if (!channel_) channel_ = make_channel(options_.address, options_.peer, options_.tls);
+    // After a failure, a channel fails calls for a while without dialling.
+    if (!channel_ || redial_.probes()) channel_ = make_channel(options_.address, options_.peer, options_.tls);
     patience_.dialled(steady_now());
     arm_watch_timer();
     context_ = std::make_unique<grpc::ClientContext>();
     context_->AddMetadata(lane_key, std::to_string(static_cast<int>(options_.lane)));
     context_->AddMetadata(to_key, to_string(options_.peer));
-    context_->set_wait_for_ready(true);
+    context_->set_wait_for_ready(!redial_.probes());
     stream_ = grpc::GenericStub(channel_).PrepareCall(context_.get(), connect_method, options_.loop.queue());
     broken_ = false;
     stream_->StartCall(started_.await());
@@ -127,6 +129,7 @@ class StreamLink final : public Link {
   void come_up() {
     up_ = true;
     patience_.connected();
+    if (is_control()) redial_.connected();
     if (options_.certificates) {
       const auto peer = context_->auth_context();
       peer_.certificate_end = peer ? options_.certificates->end_of(*peer) : WallTime();
@@ -201,9 +204,8 @@ class StreamLink final : public Link {
     if (!broken_ || is_busy || finished_.is_pending() || redial_timer_.is_armed()) return;
     if (stream_) {
       stream_->Finish(&status_, finished_.await());
-    } else if (closing_ && !closed_ && !watch_timer_.is_armed()) {
-      closed_ = true;
-      options_.loop.defer(options_.on_closed);  // destroys this link
+    } else if (closing_ && options_.on_closed && !watch_timer_.is_armed()) {
+      options_.loop.defer(std::exchange(options_.on_closed, nullptr));  // destroys this link
     }
   }
 
@@ -218,7 +220,11 @@ class StreamLink final : public Link {
         LOG_WARN(options_.log, "transport.link_refused", "peer={} lane={} address={}: {}", to_string(options_.peer),
                  lane_name(options_.lane), options_.address, last_refusal_);
       }
-      redial_timer_.arm(options_.loop, is_lost ? reopen_delay : refused_delay);
+      // reconnect() has dropped the channel if this node has ended the stream.
+      const auto next = redial_.ended(is_lost && channel_ ? Redial::End::closed : Redial::End::other, steady_now());
+      if (next.is_refused) options_.delivery->link_refused(options_.peer);
+      if (next.wait == Duration::zero()) return dial();
+      redial_timer_.arm(options_.loop, is_lost ? next.wait : refused_delay);
     }
     continue_ending();
   }
@@ -231,7 +237,7 @@ class StreamLink final : public Link {
     }
   }
 
-  const Options options_;
+  Options options_;
   std::shared_ptr<grpc::Channel> channel_;  // null: the next stream needs a new connection
   std::unique_ptr<grpc::ClientContext> context_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> stream_;
@@ -245,12 +251,12 @@ class StreamLink final : public Link {
   };
   Handshake peer_;
   Patience patience_;
+  Redial redial_;
   Packer packer_{*options_.queue};
 
   bool up_ = false;       // the peer has accepted the connection
   bool broken_ = false;   // the stream must end
   bool closing_ = false;  // do not dial again
-  bool closed_ = false;
   Timer redial_timer_{[this] { on_redial_due(); }};
   Timer watch_timer_{[this] { on_watch_due(); }};
   Completion<StreamLink> started_{*this, &StreamLink::on_started};

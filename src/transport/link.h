@@ -1,7 +1,7 @@
 // Link: the connection on which this node sends one lane to one peer. It dials, sends the hello,
 // waits until the peer accepts, then sends the frames of its queue. Only echoes come back: the peer
 // sends its own frames on links that it dials. A broken link redials forever. The control lane's
-// link also detects a silent peer. Created by Transport; lives on the polling thread.
+// link also detects a silent or dead peer. Created by Transport; lives on the polling thread.
 #pragma once
 
 #include <functional>

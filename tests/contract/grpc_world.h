@@ -19,6 +19,7 @@ class GrpcWorld final : public NetworkWorld {
   std::string address(NodeId node) override { return "127.0.0.1:" + std::to_string(nodes_.at(node)->port()); }
   bool run_until(const std::function<bool()>& done) override { return executor_.run_until(done); }
   void run_for(Duration span) override { executor_.run_for(span); }
+  void kill(NodeId node) override { nodes_.erase(node); }
   void restart(NodeId node) override {
     const std::string same = address(node);
     nodes_.at(node)->stop();

@@ -35,6 +35,7 @@ class NetworkWorld {
   // Ends the node's process and starts it again on the same address. Its new network is not started
   // yet.
   virtual void restart(NodeId node) = 0;
+  virtual void kill(NodeId node) = 0;  // ends the node's process for good
 };
 using NetworkFactory = std::unique_ptr<NetworkWorld> (*)();
 
@@ -74,6 +75,7 @@ class EventLog final : public env::NetworkEvents {
     EXPECT_EQ(up.erase({peer, lane}), 1u) << "down without having been up";
     ++downs;
   }
+  void link_refused(NodeId peer) override { refused.push_back(peer); }
 
   bool is_up(NodeId peer) const {
     return std::count_if(up.begin(), up.end(), [&](const auto& link) { return link.first == peer; }) ==
@@ -97,6 +99,7 @@ class EventLog final : public env::NetworkEvents {
   bool welcome = true;  // what accept() returns
   std::map<env::ConnectionId, Incoming> incoming;
   std::set<std::pair<NodeId, env::Lane>> up;
+  std::vector<NodeId> refused;
   int ups = 0;
   int downs = 0;
 };
@@ -188,6 +191,16 @@ TEST_P(NetworkContract, AFullControlLaneStillDeliversTheNewestFrame) {
     const auto frames = log(n2).frames(Lane::control);
     return !frames.empty() && frames.back() == newest;
   }));
+}
+
+TEST_P(NetworkContract, ReportsOnceThatADeadPeerRefusesConnections) {
+  connect(n1, n2);
+  connect(n1, n3);
+  net(n1).forget(n3);
+  world_->kill(n2);
+  ASSERT_TRUE(world_->run_until([&] { return !log(n1).refused.empty(); }));
+  world_->run_for(std::chrono::milliseconds(300));
+  EXPECT_EQ(log(n1).refused, std::vector{n2});
 }
 
 TEST_P(NetworkContract, RefusesToSendWhereNoConnectionIs) {

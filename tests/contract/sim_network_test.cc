@@ -24,6 +24,7 @@ class SimNetworkWorld final : public NetworkWorld {
   }
   void run_for(Duration span) override { world_.run_for(span); }
   SimNetwork& sim() { return network_; }
+  void kill(NodeId node) override { nodes_.erase(node); }
   void restart(NodeId node) override {
     nodes_.erase(node);
     open(node);

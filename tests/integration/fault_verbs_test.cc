@@ -41,6 +41,22 @@ TEST_F(FaultVerbs, DelayLoseAndResetOneLink) {
   EXPECT_NE(link("n1", "n3").value("connections_reset", "0"), "0");
 }
 
+TEST_F(FaultVerbs, BehindTheProxiesAKillLooksLikeADeathAndAResetDoesNot) {
+  const auto noticed = [&] {
+    return std::ranges::count_if(
+        nodes_.ids(), [&](NodeId id) { return nodes_.log(id).find("node.leader_gone") != std::string::npos; });
+  };
+  nodes_.must({"keyspace", "create", "bank", "--mode", "cp"});
+  const auto all_follow = [&] { return nodes_.run({"put", "--ks", "bank", "k", "v", "-c", "all"}).exit == 0; };
+  for (int round = 0; round < 3; ++round) {
+    for (const char* link : {"n1>n2", "n2>n1", "n1>n3", "n3>n1", "n2>n3", "n3>n2"}) nodes_.must({"net", "reset", link});
+    ASSERT_TRUE(eventually(all_follow));
+  }
+  EXPECT_EQ(noticed(), 0);
+  nodes_.must({"cluster", "kill", to_string(nodes_.next_leader("bank"))});
+  EXPECT_TRUE(eventually([&] { return noticed() > 0; }));
+}
+
 TEST_F(FaultVerbs, SetAClockBackFillADiskAndCutThePower) {
   nodes_.must({"cluster", "clock", "n3", "-60s"});
   EXPECT_TRUE(eventually([&] { return nodes_.run({"status"}).out.find("behind") != std::string::npos; }));

@@ -47,7 +47,7 @@ class Trial : public ::testing::Test {
 
 TEST_F(Trial, AKilledLeaderIsReplacedInTimeAndNothingAcknowledgedIsLost) {
   const json value = run("failover", "bench_failover", {"--rounds", "5"});
-  EXPECT_LE(median(value, "outage"), 2500);
+  EXPECT_LE(median(value, "outage"), 400) << "an election timeout has passed";
   EXPECT_EQ(value.at("outage").at("values_ms").size(), 5U);
 }
 

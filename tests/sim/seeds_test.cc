@@ -62,6 +62,9 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
                            "node.round_on_several_shards",
                            "node.forward_repeated",
                            "node.stands_in",
+                           "node.request_waits_for_leader",
+                           "raft.leader_gone",
+                           "raft.pre_vote_answered_again",
                            "node.store_refused",
                            "node.leader_sleeps",
                            "node.follower_sleeps",
@@ -98,6 +101,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
   }
   for (const char* fault : {"split",
                             "one_way_cut",
+                            "feigned_death",
                             "kill",
                             "power_loss",
                             "power_loss_of_all",

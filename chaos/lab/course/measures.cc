@@ -225,7 +225,8 @@ std::vector<std::string> Measures::figures_of(const std::string& lesson, const S
     return {say.service("carts", Of::writes), say.service("carts", Of::reads), say.stale("carts")};
   if (lesson == "lesson-replicas")
     return {say.copies(), say.service("bank", Of::reads), say.service("carts", Of::reads)};
-  if (lesson == "lesson-4-leader") return {say.election(), say.pauses(), say.no_loss("bank")};
+  if (lesson == "lesson-4-leader" || lesson == "lesson-silent-leader")
+    return {say.election(), say.pauses(), say.no_loss("bank")};
   if (lesson == "lesson-overwritten-entries") return {say.election(), say.uncommitted(), say.no_loss("bank")};
   if (lesson == "lesson-1-sides" || lesson == "lesson-5-no-majority")
     return {say.service("bank"), say.service("carts")};

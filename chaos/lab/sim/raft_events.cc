@@ -98,7 +98,10 @@ void RaftEvents::follow_role(NodeId node, const State& before) {
   if (is_new && before.role == raft::Role::leader) tell_step_down(node, before);
   if (is_new && state.role == raft::Role::leader) return tell_elected(node);
   if (is_new && state.role == raft::Role::pre_candidate && std::exchange(timeouts_[node], state.term) != state.term)
-    tell("timeout", fmt::format("The election timer of {} runs out. It asks who would vote for it (pre-vote).", name));
+    tell("timeout", fmt::format("{} It asks who would vote for it (pre-vote).",
+                                group_.core(node)->last_reason() == raft::Reason::leader_gone
+                                    ? name + " has noticed that the leader's process is gone, and skips its timer."
+                                    : "The election timer of " + name + " runs out."));
   if (is_new && state.role == raft::Role::candidate)
     tell("candidate",
          fmt::format("{} becomes a candidate: it begins term {}, votes for itself and asks the others for their votes.",

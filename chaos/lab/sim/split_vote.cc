@@ -39,11 +39,13 @@ Result<void> SplitVote::begin(const std::map<NodeId, NodeStatus>& statuses) {
   if (!injector_.situation().geography.empty())
     return fail(Code::invalid, "a split vote needs links of equal speed; use a cluster without regions");
   const NodeId leader = TRY(healthy_leader(statuses));
-  TRY(injector_.begin(fault::Kill{{leader}}));
   followers_ = group_.voters();
   std::erase(followers_, leader);
+  TRY(inject(fault::Cut{.groups = {{leader}, followers_}}));
+  TRY(injector_.begin(fault::Kill{{leader}}));
   enter(Phase::killed,
-        fmt::format("The lab kills the leader {}, so no heartbeat resets the timers.", to_string(leader)));
+        fmt::format("The lab cuts off and kills the leader {}, so the others notice only by their timers.",
+                    to_string(leader)));
   return {};
 }
 
@@ -76,7 +78,7 @@ Result<void> SplitVote::resume() {
   std::ranges::stable_sort(followers_, std::greater(), [this](NodeId node) { return events_.state(node).last; });
   std::array<fault::Nodes, 2> groups;
   for (std::size_t i = 0; i < followers_.size(); ++i) groups.at(i % 2).push_back(followers_[i]);
-  const std::vector<Trouble> pauses = own_;
+  const std::vector<Trouble> cut_and_pauses = own_;
   for (const NodeId one : groups[0]) {
     for (const NodeId other : groups[1]) {
       const bool are_candidates = one == groups[0].front() && other == groups[1].front();
@@ -84,7 +86,7 @@ Result<void> SplitVote::resume() {
                               .delay = are_candidates ? delay_between_candidates : delay_between_groups}));
     }
   }
-  end_faults(pauses);
+  end_faults(cut_and_pauses);
   enter(Phase::resumed, fmt::format("The lab resumes them together. For a moment it slows the links from {} to {}, or "
                                     "the pre-vote would leave only one candidate.",
                                     report::listed(groups[0]), report::listed(groups[1])));

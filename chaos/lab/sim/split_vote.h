@@ -1,7 +1,7 @@
 // Provokes a split vote in an unchanged Raft group, with ordinary faults alone. So links and saved
 // experiments repeat it. Has no clock. Used by Simulation.
 //
-// It kills the leader, and pauses the followers until all their election timers have run out. That
+// It kills the leader behind a cut, and pauses the followers until their timers have run out. That
 // is not enough: a pre-candidate gives way as soon as it hears a better one (raft/election.cc). So
 // the followers resume as two groups with slow links between them. In each group, one node becomes
 // a candidate before it hears of the other, and gets the votes of its own group.
@@ -40,7 +40,7 @@ class SplitVote {
   Time entered_{};
   Situation expected_;
   fault::Nodes followers_;
-  std::vector<Trouble> own_;  // the pauses and delays; the leader stays down
+  std::vector<Trouble> own_;  // the cut, pauses and delays; the leader stays down
 };
 
 }  // namespace rift::chaos::lab

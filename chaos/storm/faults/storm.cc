@@ -51,7 +51,7 @@ void Storm::strike() {
   }
   if (options_.extra == Extra::transactions && random().chance(0.45)) return ambush_a_transaction();
   // The share of a fault is its number of cases. Any change here gives every seed another storm.
-  switch (random().below(39)) {
+  switch (random().below(41)) {
     case 0:
       return split();
     case 1:
@@ -125,6 +125,9 @@ void Storm::strike() {
       return press_stores();
     case 38:
       return jump_wall_clock();
+    case 39:
+    case 40:
+      return feign_death();
     default:
       return;
   }
@@ -164,6 +167,15 @@ void Storm::cut_one_way() {
   if (from == to) return;
   cluster_.network().cut(from, to);
   heal_later();
+}
+
+// Some nodes, often a quorum, take a living leader for dead. It goes on serving the others.
+void Storm::feign_death() {
+  note("feigned_death");
+  const NodeId leader = cluster_.leader_of(options_.cp_keyspace).value_or(any_node());
+  for (const NodeId id : cluster_.ids()) {
+    if (id != leader && random().chance(0.7)) cluster_.network().feign_death(leader, id);
+  }
 }
 
 // Cuts links in other shapes than two random groups, in the words of experiments (fault/where.h).
@@ -386,7 +398,7 @@ void Storm::disturb_election() {
     cluster_.world().after(std::chrono::seconds(2), [this, id] { cluster_.node(id).disk().stall(Duration(0)); });
     for (std::uint64_t times = random().below(10); times > 0; --times) {
       cluster_.world().after(
-          random().between(Duration(std::chrono::milliseconds(400)), Duration(std::chrono::milliseconds(1800))),
+          random().between(Duration(std::chrono::milliseconds(50)), Duration(std::chrono::milliseconds(1500))),
           [this, id] {
             if (!is_over_) reboot(id, sim::SimDisk::Crash::kill);
           });

@@ -74,6 +74,7 @@ class Storm {
   void split();
   void cut_one_way();
   void cut_a_shape();
+  void feign_death();
   void slow_links();
   void crash(sim::SimDisk::Crash kind);
   void crash_inside_a_round();

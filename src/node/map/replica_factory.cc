@@ -291,6 +291,8 @@ void prepare_stop(Mode mode, Replica& replica, Turn& turn) {
   }
 }
 
+NodeId leader_known_to(const Replica& replica) { return static_cast<const cp::CpReplica&>(replica).raft().leader(); }
+
 Result<env::Range> data_range(Mode mode, PartitionId partition, env::Reader& reader) {
   if (mode == Mode::ap) return wire::ap_data_range(partition, first_generation);
   return wire::cp_data_range(partition, TRY(cp::find_space(partition, reader)).generation);

@@ -72,6 +72,9 @@ Result<std::unique_ptr<Replica>> open_replica(const ReplicaSeed& seed, Turn& tur
 // Before a clean stop: a cp leader transfers its leadership, an ap replica turns pending writes
 // into hints.
 void prepare_stop(Mode mode, Replica& replica, Turn& turn);
+
+// Precondition: it is a cp replica. 0: it knows no leader.
+NodeId leader_known_to(const Replica& replica);
 // The store range of a partition's values, and the store key of the catalog. Both change when a cp
 // replica installs a snapshot.
 Result<env::Range> data_range(Mode mode, PartitionId partition, env::Reader& reader);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "node/map/replica_factory.h"
 #include "node/node.h"
 #include "wire/frame.h"
 #include "wire/keys.h"
@@ -18,6 +19,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
     ++counters_["hellos_malformed"];
     return false;
   }
+  const bool has_run_before = peers_.start_of(decoded->node, decoded->disk) != 0;
   auto verdict = judge(*decoded);
   if (identity_.cluster.is_zero() && !decoded->cluster.is_zero())
     joins_.claim = Claim{.cluster = decoded->cluster, .by = decoded->node, .at = loop_.now().steady};
@@ -35,6 +37,9 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
   router_.set_regional_peers(peers_.having(wire::Feature::regions));
   report_map();
   if (verdict.raised) {
+    // The restart may have been too fast for any connection to be refused.
+    peers_.set_refusing(*verdict.peer, false);
+    if (has_run_before) on_process_ended(*verdict.peer);
     follow_members();  // the address known from its last start may be out of date
     loop_.run([name = Peers::start_name(*verdict.peer, decoded->disk), newest = decoded->starts.front()](Turn& turn) {
       turn.put(env::Table::meta, wire::node_meta_key(name), wire::encode_u64(newest));
@@ -44,7 +49,34 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
 }
 
 void Node::closed(env::ConnectionId connection) {
-  if (const auto ended = peers_.unbind(connection)) on_disconnect(ended->peer, ended->lane);
+  const auto ended = peers_.unbind(connection);
+  if (!ended) return;
+  on_disconnect(ended->peer, ended->lane);
+  if (peers_.take_death(ended->peer)) on_process_ended(ended->peer);
+}
+
+void Node::link_refused(NodeId peer) {
+  peers_.set_refusing(peer, true);
+  if (peers_.take_death(peer)) on_process_ended(peer);
+}
+
+// The news queues behind the peer's last messages, which would otherwise make it the leader again.
+void Node::on_process_ended(NodeId peer) {
+  if (!map_.catalog()) return;
+  std::size_t led = 0;
+  for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
+    if (keyspace.mode != Mode::cp) continue;
+    for (const topology::Partition& partition : keyspace.partitions) {
+      if (!loop_.runs(partition.id)) continue;
+      const NodeId leader = leader_known_to(*loop_.replica(partition.id));
+      if (leader != peer && leader != NodeId()) continue;
+      if (leader == peer) ++led;
+      loop_.receive(partition.id, peer, env::Lane::control, Bytes());
+    }
+  }
+  if (led == 0) return;
+  LOG_INFO(env_.log, "node.leader_gone", "peer={} groups={}", to_string(peer), led);
+  router_.leader_wait().expect_election(loop_.now().steady);
 }
 
 void Node::on_disconnect(NodeId peer, env::Lane lane) {
@@ -68,7 +100,9 @@ void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
   const Time now = loop_.now().steady;
   for (wire::FramePart& part : decoded->parts) {
     if (lane == env::Lane::control && loop_.receive_asleep(*from, part, now)) continue;
-    if (part.partition == PartitionId()) {
+    if (part.message.empty()) {  // only on_process_ended() may say that
+      ++counters_["messages_malformed"];
+    } else if (part.partition == PartitionId()) {
       on_node_message(connection, *from, part.message);
     } else if (loop_.hosts(part.partition) && loop_.generation(part.partition) != part.generation) {
       // One of the two nodes is in a group that quorum recovery has replaced. The cluster map
@@ -90,11 +124,16 @@ void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
 
 void Node::link_up(NodeId peer, env::Lane lane) {
   LOG_DEBUG(env_.log, "node.link_up", "to={} lane={}", to_string(peer), static_cast<int>(lane));
+  if (lane == env::Lane::control) peers_.set_refusing(peer, false);
+  if (lane != env::Lane::data) return;
+  router_.leader_wait().link_up(peer);
+  if (router_.leader_wait().is_active()) loop_.schedule_round();
 }
 
 void Node::link_down(NodeId peer, env::Lane lane) {
   LOG_DEBUG(env_.log, "node.link_down", "to={} lane={}", to_string(peer), static_cast<int>(lane));
   if (lane != env::Lane::data) return;  // requests are forwarded on the data lane only
+  router_.leader_wait().link_down(peer, loop_.now().steady);
   router_.on_disconnect(peer, "the connection to " + to_string(peer) + " broke before the response arrived");
 }
 

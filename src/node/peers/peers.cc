@@ -110,6 +110,19 @@ std::optional<Peers::Ended> Peers::unbind(env::ConnectionId connection) {
   return Ended{.peer = node.mapped().peer, .lane = node.mapped().lane};
 }
 
+void Peers::set_refusing(NodeId peer, bool refuses) {
+  if (refuses) {
+    refusing_.insert(peer);
+  } else {
+    refusing_.erase(peer);
+  }
+}
+
+bool Peers::take_death(NodeId peer) {
+  const auto is_open = [peer](const auto& entry) { return entry.second.peer == peer && !entry.second.is_given_up; };
+  return std::ranges::none_of(connections_, is_open) && refusing_.erase(peer) > 0;
+}
+
 bool Peers::speaks(env::ConnectionId connection, wire::Feature feature) const {
   const auto it = connections_.find(connection);
   return it != connections_.end() && has_feature(it->second.protocol, feature);

@@ -53,6 +53,11 @@ class Peers {
     env::Lane lane = env::Lane::control;
   };
   std::optional<Ended> unbind(env::ConnectionId connection);
+  // Whether the peer's address refuses the connections of this node.
+  void set_refusing(NodeId peer, bool refuses);
+  // True, once, if the peer refuses connections and has closed its own. Nothing more arrives from
+  // it then. A peer that still sends is alive, whatever a firewall answers in its name.
+  bool take_death(NodeId peer);
   const Reconnects& reconnects() const { return reconnects_; }
   // The next four answer by the table in wire/protocol.h.
   bool speaks(env::ConnectionId connection, wire::Feature feature) const;  // both ends do
@@ -119,6 +124,7 @@ class Peers {
     Time tell_at{};
   };
   std::map<NodeId, Refused> refused_;
+  std::set<NodeId> refusing_;
   Reconnects reconnects_;
 };
 

@@ -44,7 +44,10 @@ void for_each_with_siblings(Response& response, void (*change)(Bytes& value, con
 // Returns the leader of a cp partition if it is known and in reach, else the first owner in reach;
 // 0: none.
 NodeId Router::server_of(const topology::Partition& partition, Mode mode) const {
-  const auto can_serve = [this](NodeId node) { return node != options_.self && map_.view()->reaches(node); };
+  // A dead leader counts as reachable until its pings are missed.
+  const auto can_serve = [&](NodeId node) {
+    return node != options_.self && map_.view()->reaches(node) && (mode == Mode::ap || !leader_wait_.is_down(node));
+  };
   // A peer that has not noticed that this node left the group may still name it as the leader.
   const auto leader = known_leaders_.find(partition.id);
   if (mode == Mode::cp && leader != known_leaders_.end() && can_serve(leader->second)) return leader->second;
@@ -93,8 +96,8 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
                                         partition.owners.size(), topology::partition_name(keyspace, partition))));
     return;
   }
-  const bool may_forward_again =
-      keyspace.mode == Mode::ap || (request.verb != Verb::watch && topology::has_regions(*map_.catalog()));
+  const bool may_miss_leader = topology::has_regions(*map_.catalog()) || leader_wait_.is_active();
+  const bool may_forward_again = keyspace.mode == Mode::ap || (request.verb != Verb::watch && may_miss_leader);
   const RequestId id = open_request(std::move(origin), request, keyspace, may_forward_again);
   send_forward(id, target, std::move(request));
 }
@@ -139,8 +142,8 @@ bool Router::forward_to_leader(OpenRequest& open, const Response& response) {
   return true;
 }
 
-// With regions, a cp request gets a second try at the leader: the nearest replica may be unable to
-// read, or the leader may have changed. Call it after note_leader().
+// With regions or after a lost link, a cp request gets a second try at the leader: the nearest
+// replica may be unable to read, or the leader may have changed. Call it after note_leader().
 bool Router::forward_again(OpenRequest& open, const Response& response) {
   if (open.forwarded_to == NodeId() || !open.copy || open.arrival.kind.mode != Mode::cp) return false;
   const bool may_pass = response.code == Code::not_leader || response.code == Code::no_leader ||

@@ -7,6 +7,7 @@
 #include "kv/bulk.h"
 #include "kv/map_age.h"
 #include "kv/request_id.h"
+#include "node/map/replica_factory.h"
 #include "node/routing/placement.h"
 #include "node/txn/split_txn.h"
 #include "topology/regions.h"
@@ -222,7 +223,48 @@ void Router::finish(Response response) {
 
 void Router::serve(Origin origin, Request request, const topology::Keyspace& keyspace) {
   const bool may_forward = keyspace.mode == Mode::cp && !request.forwarded && request.verb != Verb::watch;
-  const RequestId id = open_request(std::move(origin), request, keyspace, may_forward);
+  open_request(std::move(origin), request, keyspace, may_forward);
+  if (keyspace.mode == Mode::cp && leader_wait_.is_active() &&
+      leader_wait_.must_wait(request, local_leader(request.partition), loop_.now().steady))
+    return wait_for_leader(std::move(request));
+  submit_here(std::move(request));
+}
+
+// A replica that has stopped refuses by itself, so nothing waits for its leader.
+NodeId Router::local_leader(PartitionId partition) const {
+  return loop_.runs(partition) ? leader_known_to(*loop_.replica(partition)) : options_.self;
+}
+
+void Router::wait_for_leader(Request request) {
+  MARK(env_.recorder, "node.request_waits_for_leader");
+  if (meter_.takes_notes()) on_note({request.id, options_.self, "waits for a leader"});
+  const NodeId leader = local_leader(request.partition);
+  if (const auto until = leader_wait_.add(std::move(request), leader))
+    loop_.call_at(*until, [this] { loop_.schedule_round(); });
+}
+
+void Router::end_leader_waits() {
+  const Time now = loop_.now().steady;
+  const auto leader_of = [this](PartitionId id) { return local_leader(id); };
+  for (Request& request : leader_wait_.take_ready(leader_of, is_stopping_ ? Time::max() : now)) {
+    const OpenRequest* open = requests_.find(request.id);
+    if (open == nullptr) continue;  // it was cancelled, or its replica was removed
+    if (is_stopping_) {
+      finish(refuse(request.id, Code::not_ready, "this node is stopping"));
+      continue;
+    }
+    if (open->deadline <= now) {  // this process has stood still
+      finish(refuse(request.id, Code::no_leader, "the request ran out of time while it waited for a leader"));
+      continue;
+    }
+    request.budget = open->deadline - now;
+    submit_here(std::move(request));
+    loop_.schedule_round();
+  }
+}
+
+void Router::submit_here(Request request) {
+  const RequestId id = request.id;
   if (!loop_.submit(std::move(request))) {
     ++counters_["refused_overloaded"];
     finish(refuse(id, Code::overloaded,
@@ -288,6 +330,7 @@ void Router::on_stopped(PartitionId partition, const std::string& reason) {
 }
 
 void Router::flush() {
+  if (leader_wait_.is_active()) end_leader_waits();
   for (auto& [peer, response] : requests_.take_peer_replies()) answer_peer(peer, std::move(response));
   fail_unsent_forwards(loop_.outbox().flush(map_.durable_epoch()));
   for (auto& [sink, responses] : requests_.take_sink_replies()) {

@@ -12,6 +12,7 @@
 #include "node/loop/shard_loop.h"
 #include "node/map/map_follower.h"
 #include "node/routing/forward_window.h"
+#include "node/routing/leader_wait.h"
 #include "node/routing/requests.h"
 
 namespace rift::node {
@@ -62,6 +63,7 @@ class Router {
   void on_removed(PartitionId partition, Code code, const std::string& why);
   void on_stopped(PartitionId partition, const std::string& reason);
 
+  LeaderWait& leader_wait() { return leader_wait_; }
   const Meter& meter() const { return meter_; }
   std::size_t open_requests() const { return requests_.size(); }
   bool has_forwards() const { return requests_.next_forward_deadline().has_value(); }
@@ -83,6 +85,10 @@ class Router {
   bool may_be_old(const Request& request) const;
   // Hands the request to the replica on this node.
   void serve(Origin origin, Request request, const topology::Keyspace& keyspace);
+  void submit_here(Request request);
+  NodeId local_leader(PartitionId partition) const;
+  void wait_for_leader(Request request);
+  void end_leader_waits();
   void coordinate(Origin origin, Request request, const topology::Keyspace& keyspace);
 
   // forwarding.cc
@@ -115,6 +121,7 @@ class Router {
   Meter meter_{options_.self, options_.slow_after, env_.log};
   std::map<SinkId, std::unique_ptr<ReplySink>> sinks_;
   ForwardWindow taken_forwards_;
+  LeaderWait leader_wait_;
   // As answers have named them, or the owner to ask next if the last one could name nobody. May be
   // out of date.
   std::map<PartitionId, NodeId> known_leaders_;

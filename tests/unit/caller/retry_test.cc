@@ -223,6 +223,27 @@ TEST(ApKeyspace, RefusesSureWritesAndRequestIdsBeforeAnythingIsSent) {
   }
 }
 
+TEST(LostConnection, SendsACpCallToTheOtherReplicasWithoutAPause) {
+  World w;
+  w.open_window();
+  w.put(1, "bank");
+  std::set<NodeId> asked;
+  for (const Code code : {Code::disconnected, Code::unreachable, Code::unreachable}) {
+    const Send copy = w.sent();
+    asked.insert(copy.node);
+    w.answer(copy, code);
+  }
+  EXPECT_EQ(asked.size(), 3U);
+  EXPECT_TRUE(w.silent());
+}
+
+TEST(LostConnection, KeepsThePausesOfALimitedNumberOfCopies) {
+  World w;
+  w.caller.submit(RequestId(1), {.keyspace = "bank", .key = "k", .retry = RetryPolicy{.attempts_max = 3}}, w.now);
+  w.answer(w.sent(), Code::disconnected);
+  EXPECT_TRUE(w.silent());
+}
+
 TEST(StepOfATransaction, ThatCarriesWhatItsVerbIgnoresIsRefused) {
   const std::vector<Step> steps = {{.key = "k", .value = "v"},
                                    {.key = "k", .delta = 1},

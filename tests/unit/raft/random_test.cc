@@ -75,6 +75,8 @@ class Schedule {
     } else if (dice < 98) {
       const auto handed = cluster_.raft(id).transfer(NodeId(any()), cluster_.context(id));
       static_cast<void>(handed.has_value());  // refused if the node does not lead or names itself
+    } else if (dice < 99) {                   // the hint is mostly false
+      EXPECT_TRUE(cluster_.raft(id).replace_leader(rng_.below(3), cluster_.context(id)).has_value());
     }
     if (!rng_.chance(lazy_flush_)) cluster_.flush(id);
   }
@@ -192,6 +194,8 @@ constexpr const char* rare[] = {
     "raft.self_ack_of_another_term",
     "raft.self_ack_of_overwritten_entry",
     "raft.lost_quorum",
+    "raft.leader_gone",
+    "raft.pre_vote_answered_again",
     "raft.append_rejected",
     "raft.conflicting_suffix_truncated",
     "raft.stale_rejection",
