@@ -147,7 +147,7 @@ def measure_all(cases: list[str], options: argparse.Namespace) -> dict[str, Roun
         for case in cases:
             found[case] = measure(case, systems, options.rounds)
             print(row_of(case, found[case]), flush=True)
-        return found
+    return found
 
 
 def main() -> int:

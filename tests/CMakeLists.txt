@@ -51,6 +51,8 @@ foreach(module IN LISTS modules)
                     SOURCES "unit/${module}/*_test.cc" "unit/${module}/*_support.cc")
   rift_entry(unit.${module}_test COMMAND ${module}_test ${filter_of_${module}} NEEDS ${module}_test ${kind})
 endforeach()
+# A suspended script changes stacks, which ThreadSanitizer must follow.
+rift_entry(unit.redis_fiber COMMAND redis_test --gtest_filter=RedisScripts.ASuspended* NEEDS redis_test THREADS)
 rift_entry(sim.course COMMAND chaos_lab_test --gtest_filter=${whole_course} NEEDS chaos_lab_test BUSY LONG TIMEOUT 1800)
 
 # Split votes and overwritten entries in the lab, on many seeds.
