@@ -79,7 +79,10 @@ Result<void> Raft::send_to_peers(const Context& context) {
 // frame and its reply for every commit would be half of all frames.
 Time Raft::commit_notice_due(const Progress& progress) const {
   if (progress.commit_sent() >= std::min(commit_, progress.match())) return Time::max();
-  const Time due = progress.commit_sent_at() + commit_notice_interval;
+  Time due = progress.commit_sent_at() + commit_notice_interval;
+  // On a loaded node, a group may skip a wave. The groups that skip more send together.
+  if (const Time loaded = std::get<Leader>(state_).loaded_at; loaded != Time::min())
+    due = std::max(due, Time((loaded.time_since_epoch() / commit_notice_interval + 2) * commit_notice_interval));
   return progress.next() <= log_.last_index() ? std::max(due, end_of_rest(progress)) : due;
 }
 

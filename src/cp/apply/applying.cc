@@ -19,11 +19,21 @@ constexpr std::size_t batch_bytes_max = 8 * limits::mebi;
 constexpr std::size_t batch_bytes_when_full = limits::mebi;
 // How long, and how many, committed entries may wait to be applied while nobody needs the result.
 constexpr Duration apply_gather_time = std::chrono::milliseconds(10);
+constexpr Duration loaded_gather_time = std::chrono::milliseconds(50);
 constexpr std::uint64_t apply_gather_entries_max = 16;
 // Memory for log entries, and as much again for dedup rows, shared by all groups of a node. It
 // saves reading them back from the store.
 constexpr std::size_t cached_bytes_max = 256 * limits::mebi;
 constexpr std::size_t cached_bytes_min = limits::mebi;  // per group
+
+// While its leaders are under load, the followers of a node apply in the same round, and more
+// rarely unless somebody watches them. Reads never wait for this.
+Time end_of_gathering(const Turn& turn, bool is_watched) {
+  const Time now = turn.now().steady;
+  if (turn.gate().last_wave < now - loaded_gather_time) return now + apply_gather_time;
+  const Duration span = is_watched ? apply_gather_time : loaded_gather_time;
+  return now + span - now.time_since_epoch() % span;
+}
 
 }  // namespace
 
@@ -33,7 +43,6 @@ constexpr std::size_t cached_bytes_min = limits::mebi;  // per group
 bool CpReplica::gathers_to_apply(Time now) {
   const bool is_wanted = core_.raft.is_leader() || writes_.proposed() > 0 || reads_.waiting() > 0;
   if (is_wanted || core_.raft.applicable() - core_.applier.index() >= apply_gather_entries_max) return false;
-  if (apply_due_ == Time::max()) apply_due_ = now + apply_gather_time;
   return now < apply_wake(now);
 }
 
@@ -47,9 +56,13 @@ Time CpReplica::apply_wake(Time now) const {
 // Applies entries that are committed and also durable on this node (Raft::applicable()), so that
 // the stored state is never ahead of the stored log.
 Result<void> CpReplica::apply_committed(Round& round) {
-  if (core_.health != Health::good || core_.applier.index() >= core_.raft.applicable() ||
-      gathers_to_apply(round.context.now))
-    return {};
+  if (core_.health != Health::good || core_.applier.index() >= core_.raft.applicable()) return {};
+  if (apply_due_ == Time::max()) {
+    const bool is_watched =
+        watches_.next_wake() != Time::max() || core_.options.partition == topology::system_partition;
+    apply_due_ = end_of_gathering(round.turn, is_watched);
+  }
+  if (gathers_to_apply(round.context.now)) return {};
   apply_due_ = Time::max();
   const auto has_room = [&] {
     const bool is_full = round.turn.pressure() == env::Pressure::disk_full;

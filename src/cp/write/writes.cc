@@ -55,7 +55,9 @@ bool Writes::must_gather(std::size_t bytes, Turn& turn) const {
 }
 
 void Writes::follow_commits(Turn& turn) {
-  const auto is_late = [&] { return turn.now().steady - uncommitted_.front().second >= commit_gate_patience; };
+  // A slow disk or a busy machine delays all groups of the node alike. They need the gate most then.
+  const Duration patience = commit_gate_patience + 2 * std::min(core_.raft.disk_time(), commit_gate_patience);
+  const auto is_late = [&] { return turn.now().steady - uncommitted_.front().second >= patience; };
   for (; !uncommitted_.empty() && uncommitted_.front().first <= core_.raft.commit(); uncommitted_.pop_front()) {
     turn.gate_news().committed = std::max(turn.gate_news().committed, uncommitted_.front().second);
     is_slow_ = is_late();

@@ -63,5 +63,63 @@ TEST(CommitGate, AGroupWithoutAMajorityDelaysAnotherOnceAndBriefly) {
   }
 }
 
+TEST(CommitGate, AGroupThatIsOnlyAsSlowAsItsDiskStaysInTheWaves) {
+  NodeWorld world;
+  topology::Catalog catalog = world.first_catalog(1);
+  NodeWorld::add(catalog, "k", Mode::cp, {{NodeId(1)}});
+  world.found(catalog);
+  const auto last_after_puts = [&] {
+    for (int i = 0; i < 2; ++i) world.submit(kit::put("k", "v"));
+    world.settle();
+    return world.status().replicas.back().last;
+  };
+  world.seat().hold_disk = true;
+  last_after_puts();
+  world.pass(2 * commit_gate_patience);
+  world.seat().hold_disk = false;
+  world.settle();
+  world.seat().hold_disk = true;
+  const LogIndex wave = last_after_puts();
+  EXPECT_EQ(last_after_puts(), wave);
+}
+
+TEST(CommitGate, AFollowerOnALoadedNodeAppliesLaterUnlessItIsReadOrWatched) {
+  using std::chrono::milliseconds;
+  NodeWorld world(2);
+  topology::Catalog catalog = world.first_catalog(2);
+  NodeWorld::add(catalog, "on1", Mode::cp, {{NodeId(1)}});
+  NodeWorld::add(catalog, "on2", Mode::cp, {{NodeId(2)}});
+  NodeWorld::add(catalog, "k", Mode::cp, {{NodeId(1), NodeId(2)}});
+  world.found(catalog);
+  const std::uint32_t follower = 3 - world.call(kit::put("k", "v")).receipt.leader.value();
+  Rng random(1);
+  const auto write_under_load = [&](const std::string& value) {
+    world.pass(milliseconds(20 + 5 * random.below(10)));
+    for (int i = 0; i < 4; ++i) world.submit(in("on" + std::to_string(follower), kit::put("k", "v")), follower);
+    world.settle();
+    return world.call(kit::put("k", value)).receipt.index;
+  };
+  const auto longest_delay = [&] {
+    Duration longest{};
+    for (int i = 0; i < 10; ++i) {
+      const LogIndex index = write_under_load("v");
+      const Time begun = world.seat().executor.now().steady;
+      world.pass_until([&] { return world.status(follower).replicas.back().applied >= index; });
+      longest = std::max(longest, world.seat().executor.now().steady - begun);
+    }
+    return longest;
+  };
+  const Duration unwatched = longest_delay();
+  EXPECT_GT(unwatched, milliseconds(10));
+  EXPECT_LE(unwatched, milliseconds(50));
+  write_under_load("new");
+  EXPECT_EQ(world.call(kit::with_level(kit::get("k"), Level::one), follower).value.view(), "new");
+  Request watch = kit::get("");
+  watch.verb = Verb::watch;
+  watch.operands.ensure().revision = Revision(1);
+  world.submit(watch, follower);
+  EXPECT_LE(longest_delay(), milliseconds(10));
+}
+
 }  // namespace
 }  // namespace rift::node

@@ -117,7 +117,8 @@ TEST_P(IdleGroup, KeepsItsLeaderWhileOneFollowerIsDeafOrRestarts) {
   recover();
   lose_power(follower(1));
   MUST(start(follower(1)));
-  EXPECT_LE(time_until([&] { return replica(follower(1)).applied == replica(leader).last && is_followed(); }), 2 * beat);
+  EXPECT_LE(time_until([&] { return replica(follower(1)).applied == replica(leader).last && is_followed(); }),
+            2 * beat);
   recover();
   EXPECT_EQ(replica(leader).term, term);
 }
@@ -126,7 +127,8 @@ TEST_P(IdleGroup, ReplacesALeaderThatRestartsAtOnce) {
   const Term term = replica(leader).term;
   kill(leader);
   MUST(start(leader));
-  EXPECT_LE(time_until([&] { return replica(follower()).term > term; }), limits::election_timeout_max + step);
+  EXPECT_LE(time_until([&] { return replica(follower()).term > term; }), limits::election_timeout_min - 2 * beat)
+      << "the new process proves that the leader is gone, so no timeout is needed";
   recover();
 }
 

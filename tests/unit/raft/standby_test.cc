@@ -91,6 +91,17 @@ TEST(RaftStandby, UnderLoadItRestsLongerUnlessACommitIsOverdue) {
   }
 }
 
+TEST(RaftStandby, UnderLoadACommitNoticeWaitsForAtMostTwoIntervals) {
+  Resting cluster(2);
+  cluster.advance(3 * commit_notice_interval);
+  cluster.raft(1).note_load(cluster.now);
+  cluster.write();
+  EXPECT_LT(cluster.raft(2).commit(), cluster.raft(1).commit());
+  EXPECT_EQ(cluster.raft(1).next_wake().time_since_epoch() % commit_notice_interval, 0ms);
+  cluster.advance(2 * commit_notice_interval);
+  EXPECT_EQ(cluster.raft(2).commit(), cluster.raft(1).commit());
+}
+
 TEST(RaftStandby, TheSameHoldsForReads) {
   Resting cluster;
   cluster.write();
