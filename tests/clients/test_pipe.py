@@ -28,7 +28,7 @@ STEPS = 24
 def thresholds(monkeypatch: pytest.MonkeyPatch) -> None:
     """A few requests cross the sizes, and no time runs out on a busy machine."""
     for name, value in dict(BATCH_OPERATIONS_MAX=BATCH, BATCH_BYTES_MAX=BATCH_BYTES, OPEN_BYTES_MAX=OPEN_BYTES,
-                            OPEN_PATIENCE=5, IDLE_FOR=PATIENCE).items():
+                            EARLY_BATCH_MIN=2, OPEN_PATIENCE=5, IDLE_FOR=PATIENCE).items():
         monkeypatch.setattr(_pipe, name, value)
     for name, value in dict(BURST=1, BURST_TIME=PATIENCE, BULKY_FOR=PATIENCE, REOPEN_AFTER=PATIENCE).items():
         monkeypatch.setattr(_sender, name, value)

@@ -22,6 +22,8 @@ OPERATIONS_TAG = kv.PipeRequest.OPERATIONS_FIELD_NUMBER << 3 | 2
 BUDGET_TAG = kv.Operation.BUDGET_MS_FIELD_NUMBER << 3
 BATCH_OPERATIONS_MAX = 1024  # the node's limit
 BATCH_BYTES_MAX = 64 * 2**10  # the node begins a batch only when all of it has arrived
+EARLY_BATCH_MIN = 32
+YIELD_TIME = 1e-5  # for the writer to take the interpreter's lock
 OPEN_BYTES_MAX = 3 * 2**20  # the node refuses what exceeds 4 MiB
 OVERHEAD_BYTES = 256  # at least what the node adds to that count for a request, or a part of one
 SMALL_BYTES_MAX = 16 * 2**10  # a larger request or reply would hold up those behind it
@@ -66,6 +68,7 @@ class Pipe:
         self._sent: dict[int, Copy] = {}  # by id, until the node answers: so long it counts their bytes
         self._open_bytes = 0
         self._is_overdue = False
+        self._early_batch = EARLY_BATCH_MIN
         self._wakes: queue.SimpleQueue[None] = queue.SimpleQueue()
         self._threads: queue.SimpleQueue[threading.Thread] = queue.SimpleQueue()  # gRPC's writer and poller
         self._call = channel.stream_stream("/riftkv.v1.KvService/Pipe")(self._write(), metadata=metadata)
@@ -95,7 +98,15 @@ class Pipe:
             self._unsent[copy] = None
         self._open_bytes += copy.size + OVERHEAD_BYTES
         copy.expire = self._expire
+        if len(self._unsent) == self._early_batch:
+            self._write_early()
         return True
+
+    def _write_early(self) -> None:
+        """The node works on half of the requests while the loop makes the others. Otherwise they take turns."""
+        self._early_batch = max(self._early_batch, len(self._sent) // 2)
+        self._wakes.put(None)
+        time.sleep(YIELD_TIME)
 
     def end_if_idle(self) -> None:
         """From any thread."""
@@ -187,6 +198,7 @@ class Pipe:
     def _deliver(self, response: kv.PipeResponse, size: int) -> None:
         if response.ids and size > min(SMALL_BYTES_MAX * len(response.ids), REPLIES_BYTES_MAX):
             self.bulky_at = time.monotonic()
+        self._early_batch = max(EARLY_BATCH_MIN, len(self._sent) // 2, self._early_batch * 7 // 8)
         with self._lock:
             copies = [self._sent.pop(number, None) for number in response.ids]
         for copy, reply in zip(copies, response.replies):

@@ -113,6 +113,11 @@ def _if_done(key: bytes, make: Callable[[kv.Reply, Receipt], T]) -> Callable[[kv
     return checked
 
 
+def _check_done(reply: kv.Reply) -> None:
+    if reply.outcome != kv.OUTCOME_DONE:
+        raise failure_of(reply)
+
+
 def _written(reply: kv.Reply, receipt: Receipt) -> Written:
     return Written(Version._of(reply.version), receipt)
 
@@ -150,6 +155,13 @@ class Keyspace:
         operation = kv.Operation(keyspace=self.name, key=to_bytes(key), **verb)
         if level or request_id:  # even a default takes time to set
             operation.MergeFrom(kv.Operation(level="LEVEL_" + level.name, request_id=request_id))
+        return operation
+
+    def _put(self, key: Data, value: Data, ttl: float | None, level: Level, request_id: str = "") -> kv.Operation:
+        operation = self._operation(key, level, request_id)
+        operation.put.value = to_bytes(value)
+        if ttl is not None:
+            operation.put.ttl_ms = to_ms(ttl)
         return operation
 
     def _read(self, key: Data, level: Level, max_staleness: float | None, **verb: Any) -> kv.Operation:
@@ -218,10 +230,7 @@ class Keyspace:
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
                   request_id: str = "", context: bytes = b"") -> Written:
         """Sets the value of a key. ap with siblings: adds one, which replaces those of `context`."""
-        operation = self._operation(key, level, request_id)
-        operation.put.value = to_bytes(value)
-        if ttl is not None:
-            operation.put.ttl_ms = to_ms(ttl)
+        operation = self._put(key, value, ttl, level, request_id)
         if context:
             operation.context = context
         return await self._caller.call(operation, _if_done(operation.key, _written), deadline, retry, sure)
@@ -247,9 +256,9 @@ class Keyspace:
         """
         listed = pairs_of(pairs)
         await self._caller.nodes.keyspace(self.name, self._caller.until(deadline))
-        return await load(listed, lambda key, value: self.put(
-            key, value, ttl=ttl, level=level, deadline=deadline, retry=retry, sure=sure), progress,
-            self._caller.deadline if deadline is None else deadline)
+        call = self._caller.call
+        return await load(listed, lambda key, value: call(self._put(key, value, ttl, level), _check_done, deadline, retry, sure),
+                          progress, self._caller.deadline if deadline is None else deadline)
 
     async def cas(self, seen: Item, value: Data, *, ttl: float | None = None, level: Level = Level.UNSPECIFIED,
                   deadline: float | None = None, retry: Retry | None = None, sure: bool = False,
