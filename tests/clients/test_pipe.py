@@ -307,6 +307,23 @@ def test_a_stream_without_a_thread_leaves_requests_to_calls(nodes: ScriptedNodes
     asyncio.run(main())
 
 
+def test_the_request_of_a_cancelled_task_leaves_the_queue(nodes: ScriptedNodes) -> None:
+    async def main() -> None:
+        async with await aio.connect(nodes.addresses, deadline=PATIENCE) as client:
+            puts = [asyncio.ensure_future(client.keyspace("ap").put(key, "")) for key in "ab"]
+            await asyncio.sleep(0)
+            puts[0].cancel()
+            await asyncio.sleep(0)
+            accepts.set()
+            await puts[1]
+            await client.keyspace("ap").put("c", "")
+
+    accepts = threading.Event()
+    nodes.at = lambda *_: accepts.wait(PATIENCE)
+    asyncio.run(main())
+    assert set(nodes.applied) == {b"b", b"c"}
+
+
 def test_a_silent_stream_leaves_writes_unknown_at_their_deadline_or_at_close(nodes: ScriptedNodes) -> None:
     async def main() -> None:
         async with await aio.connect(nodes.addresses, deadline=PATIENCE) as client:

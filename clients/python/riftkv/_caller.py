@@ -61,8 +61,8 @@ class _Lane:
         return self._id
 
 
-def _has_id(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
-    return keyspace.mode == admin.MODE_CP and operation.WhichOneof("verb") not in READS
+def _has_id(keyspace: admin.Keyspace, verb: str | None) -> bool:
+    return keyspace.mode == admin.MODE_CP and verb not in READS
 
 
 def _is_counted_once(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
@@ -89,24 +89,31 @@ def failure_of(reply: kv.Reply, key: bytes = b"") -> Failure:
     return failure
 
 
+def _copy_of(operation: kv.Operation, nodes: Nodes, address: str, is_write: bool, until: float, rounds: int = 0) -> Copy:
+    operation.map_epoch = nodes.epoch
+    data = operation.SerializeToString()
+    due = time.monotonic() + ATTEMPT_TIMEOUT * (1 + rounds) + len(data) / SLOW_LINE_BYTES_PER_SECOND
+    return Copy(address, operation, data, is_write, until, due if due < until else until)
+
+
 class _Attempts:
     """The copies of one operation, and what their answers prove."""
 
     def __init__(self, caller: Caller, keyspace: admin.Keyspace, operation: kv.Operation, retry: Retry,
-                 insists: bool = False) -> None:
+                 insists: bool = False, first: Copy | None = None) -> None:
         self._insists = insists  # also where a refusal is unlikely to pass soon
         self._caller = caller
         self._nodes = caller.nodes
         self._keyspace = keyspace
         self._operation = operation
         self._retry = retry
-        self._route = Route(caller.nodes, keyspace, operation)
+        self._route = Route(caller.nodes, keyspace, operation, first is not None)
         self._back_off = caller.back_offs[keyspace.name]
         self._verb = operation.WhichOneof("verb") or ""
         self._is_read = self._verb in READS
         self._is_repeatable = self._is_read or keyspace.mode == admin.MODE_CP or _is_counted_once(keyspace, operation)
-        self._open: list[Copy] = []  # those whose answers are not judged yet
-        self._sent = 0
+        self._open = [first] if first else []  # those whose answers are not judged yet
+        self._sent = len(self._open)
         self._unable: set[str] = set()
         self._doubt: kv.Reply | None = None  # the last answer that left the outcome open
         self._refusal: kv.Reply | None = None
@@ -117,25 +124,26 @@ class _Attempts:
         if self._route.is_confined and not self._route.near:
             await self._caller.move_to_loop()
             await self._nodes.try_fetch_map(until)
-            self._route = Route(self._nodes, self._keyspace, self._operation)
+            self._route = Route(self._nodes, self._keyspace, self._operation, False)
             if not self._route.addresses():
                 return refusal("level_unreachable", f"the cluster has no node in this client's region '{self._nodes.region}'; "
                                "connect again with another region, or use MAJORITY")
         address = ""
         try:
+            if self._open:
+                address = self._open[0].address
+                if (last := await self._follow(self._open[0])) is not None:
+                    return last
             while self._may_send(until):
                 # Prefers a node that has no copy yet and has not said that it cannot serve.
-                passed = self._unable.union(copy.address for copy in self._open) if self._open else self._unable
-                address, now = self._route.next(address, passed), time.monotonic()
-                copy = self._new_copy(address, now, until)
+                address = self._route.next(address, self._unable.union(copy.address for copy in self._open))
+                copy = self._new_copy(address, until)
                 if self._caller.is_on_loop():
-                    self._caller.sender.send(copy, self._verb, now)
+                    self._caller.sender.send(copy, self._verb, time.monotonic())
                 elif (last := await self._send_directly(copy)) is not None:
                     return last
-                if (last := await self._take(address, min(until, copy.due))) is not None:
+                if (last := await self._follow(copy)) is not None:
                     return last
-                if not self._unable and not self._open and self._may_send(until) and not self._is_failing_over():
-                    await self._back_off.wait(self, self._sent, self._retry, until - 2 * REFUSAL_TIME)
             while self._open:
                 if (last := await self._take_last(until)) is not None:
                     return last
@@ -145,20 +153,24 @@ class _Attempts:
             for copy in self._open:
                 copy.cancel()
 
+    async def _follow(self, copy: Copy) -> kv.Reply | None:
+        """Returns the result of the operation, or None when it is time for the next copy."""
+        last = await self._take(copy.address, copy.due)
+        if last is None and not self._unable and not self._open and self._may_send(copy.until) and not self._is_failing_over():
+            await self._back_off.wait(self, self._sent, self._retry, copy.until - 2 * REFUSAL_TIME)
+        return last
+
     def _may_send(self, until: float) -> bool:
         is_used_up = 0 < self._retry.attempts_max <= self._sent or (self._open and not self._is_repeatable)
         needed = REFUSAL_TIME if self._sent else 0
         return not is_used_up and not self._nodes.is_closed and until - time.monotonic() > needed
 
-    def _new_copy(self, address: str, now: float, until: float) -> Copy:
+    def _new_copy(self, address: str, until: float) -> Copy:
         rounds = min(self._sent // len(self._route.addresses()), 3) if self._open else 0
         if self._sent:
             self._caller.resends += 1
         self._sent += 1
-        self._operation.map_epoch = self._nodes.map.epoch
-        data = self._operation.SerializeToString()
-        patience = ATTEMPT_TIMEOUT * (1 + rounds) + len(data) / SLOW_LINE_BYTES_PER_SECOND
-        copy = Copy(address, self._operation, data, not self._is_read, until, now + patience)
+        copy = _copy_of(self._operation, self._nodes, address, not self._is_read, until, rounds)
         self._open.append(copy)
         return copy
 
@@ -166,7 +178,7 @@ class _Attempts:
         """Returns the result, if it leaves nothing to do for the event loop. Otherwise the call is now on the loop."""
         await hand_over(copy)
         reply = copy.reply
-        if reply is not None and is_settled(reply) and reply.receipt.map_epoch <= self._nodes.map.epoch:
+        if reply is not None and is_settled(reply) and reply.receipt.map_epoch <= self._nodes.epoch:
             if self._back_off.is_calm:
                 self._nodes.learn(self._keyspace, copy.address, reply, copy.address in self._route.near)
                 return reply
@@ -312,11 +324,12 @@ class Caller:
                       if keyspace.merge == admin.MERGE_COUNTER else "retry the write if its outcome is unknown")
             raise NotDone("unsupported", f"{keyspace.name} is an ap keyspace, which cannot look up whether an "
                           "unacknowledged write took effect", advice + ", or use a cp keyspace")
-        lane = self._take_lane(operation) if _has_id(keyspace, operation) and not operation.request_id else None
+        verb = operation.WhichOneof("verb") or ""
+        lane = self._take_lane(operation) if _has_id(keyspace, verb) and not operation.request_id else None
         mark = self._read_own.demand(keyspace, operation) if self._read_own else 0
         recorded, last = self._history.begin(operation), None
         try:
-            reply = await _Attempts(self, keyspace, operation, retry or self.retry).run(until)
+            reply = await self._attempt(keyspace, operation, verb, retry or self.retry, until)
             if sure and reply.outcome == kv.OUTCOME_UNKNOWN:
                 reply = await self._settle(keyspace, operation, born, end)
             last = reply
@@ -332,6 +345,25 @@ class Caller:
             self._idle_lanes.append(lane)
         return self._finish(keyspace, operation, make, mark, born, reply)
 
+    async def _attempt(self, keyspace: admin.Keyspace, operation: kv.Operation, verb: str, retry: Retry,
+                       until: float) -> kv.Reply:
+        """Most operations are done with their first copy. They need no route, and no account of their attempts."""
+        nodes, name, now = self.nodes, keyspace.name, time.monotonic()
+        if nodes.has_region or nodes.is_closed or now >= until or not self.is_on_loop():
+            return await _Attempts(self, keyspace, operation, retry).run(until)
+        copy = _copy_of(operation, nodes, nodes.favourite(name), verb not in READS, until)
+        self.sender.send(copy, verb, now)
+        try:
+            await self.waits.for_any([copy], copy.due)
+        except BaseException:
+            copy.cancel()
+            raise
+        reply = copy.reply
+        if reply is None or reply.outcome != kv.OUTCOME_DONE or not self.back_offs[name].is_calm:
+            return await _Attempts(self, keyspace, operation, retry, first=copy).run(until)
+        nodes.learn(keyspace, copy.address, reply)
+        return reply
+
     def _finish(self, keyspace: admin.Keyspace, operation: kv.Operation, make: Callable[[kv.Reply], T], mark: int,
                 born: float, reply: kv.Reply) -> T:
         if self._read_own:
@@ -339,7 +371,7 @@ class Caller:
         try:
             return make(reply)
         except Unknown as unknown:
-            if _has_id(keyspace, operation) or _is_counted_once(keyspace, operation):
+            if _has_id(keyspace, operation.WhichOneof("verb")) or _is_counted_once(keyspace, operation):
                 unknown._resolve = functools.partial(self._resolve, keyspace, operation, make, mark, born)
             raise
 

@@ -157,8 +157,11 @@ class Nodes:
         self._last_heard = endpoints[0]
         self._refresh: asyncio.Task[None] | None = None
         self.map = admin.Catalog()
-        self.keyspaces: dict[str, admin.Keyspace] = {}  # of the map
-        self._address_of: dict[int, str] = {}  # its members
+        # The parts of the map that each request needs. A message is slow to read.
+        self.epoch = 0
+        self.keyspaces: dict[str, admin.Keyspace] = {}
+        self._partitioned: set[str] = set()
+        self._address_of: dict[int, str] = {}
         #: If unnamed, that of the node which gave the first map. Later maps do not change it.
         self.region = region
         self._first_source = 0  # that node; the cluster may get its regions later
@@ -214,14 +217,15 @@ class Nodes:
     def learn(self, keyspace: admin.Keyspace, address: str, reply: kv.Reply, is_near: bool = False) -> None:
         """Prefers the node that has served a request, or the leader if there is only one."""
         receipt, is_done = reply.receipt, reply.outcome == kv.OUTCOME_DONE
-        is_map_old = receipt.map_epoch > self.map.epoch
+        is_map_old = receipt.map_epoch > self.epoch
         if is_done and is_near:  # no evidence that it can reach a leader
             self._avoided_until.pop(address, None)
             if is_map_old:
                 self._last_heard = address  # the refresh begins there
         elif is_done:
             self._last_heard = address
-            self._favourites[keyspace.name] = self._leader(keyspace, receipt) or address
+            name = keyspace.name
+            self._favourites[name] = self._leader(name, receipt) or address
         if is_map_old:
             self.refresh_map()
 
@@ -229,10 +233,10 @@ class Nodes:
         if self._refresh is None or self._refresh.done():
             self._refresh = asyncio.ensure_future(self.try_fetch_map(time.monotonic() + 2 * MAP_PATIENCE))
 
-    def _leader(self, keyspace: admin.Keyspace, receipt: kv.Receipt) -> str | None:
-        if self.is_pinned or len(keyspace.partitions) > 1 or receipt.served_by != receipt.leader:
+    def _leader(self, keyspace: str, receipt: kv.Receipt) -> str | None:
+        if self.is_pinned or keyspace in self._partitioned or receipt.served_by != (leader := receipt.leader):
             return None
-        address = self._address_of.get(receipt.leader, "")
+        address = self._address_of.get(leader, "")
         # Other nodes may reach a leader that this client does not.
         return address if self._avoided_until.get(address, 0) < time.monotonic() else None
 
@@ -291,7 +295,8 @@ class Nodes:
         self._left -= {member.client_address for member in active}
         self._address_of = {member.node: member.client_address for member in fetched.members}
         self.keyspaces = {keyspace.name: keyspace for keyspace in fetched.keyspaces}
-        self.map = fetched
+        self._partitioned = {keyspace.name for keyspace in fetched.keyspaces if len(keyspace.partitions) > 1}
+        self.map, self.epoch = fetched, fetched.epoch
 
     def _find_region(self, source: int) -> None:
         self._first_source = self._first_source or source

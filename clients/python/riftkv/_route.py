@@ -8,14 +8,15 @@ from riftkv.v1 import kv_pb2 as kv
 
 
 class Route:
-    def __init__(self, nodes: Nodes, keyspace: admin.Keyspace, operation: kv.Operation) -> None:
+    def __init__(self, nodes: Nodes, keyspace: admin.Keyspace, operation: kv.Operation, has_begun: bool) -> None:
+        """`has_begun`: the first copy went to the favourite node, while the client had no region."""
         self._nodes = nodes
         #: In another region, LOCAL_MAJORITY would mean other replicas, and miss this client's writes.
         self.is_confined = False
         #: The addresses in the region that get the first copies, one each.
         self.near: list[str] = []
-        if not nodes.has_region:
-            self._planned = [nodes.favourite(keyspace.name)]
+        if has_begun or not nodes.has_region:
+            self._planned = [] if has_begun else [nodes.favourite(keyspace.name)]
             return
         is_read, is_ap = operation.WhichOneof("verb") in READS, keyspace.mode == admin.MODE_AP
         default = (keyspace.regional_read or keyspace.read) if is_read else (keyspace.regional_write or keyspace.write)

@@ -6,7 +6,7 @@ import functools
 import math
 import re
 from dataclasses import dataclass, field
-from typing import Any, Literal, TypeVar, Union
+from typing import Literal, TypeVar, Union
 
 from riftkv.v1 import kv_pb2 as kv
 
@@ -108,15 +108,17 @@ class Receipt:
 
     @staticmethod
     def _of(message: kv.Receipt) -> Receipt:
-        bound = message.staleness_bound_ns / 1e9 if message.HasField("staleness_bound_ns") else None
-        return _receipt(message.asked, message.reached, tuple(message.acknowledged_by[:]), message.served_by, message.leader,
-                        bound, message.hints_left, message.superseded, message.duplicate, message.degraded, message.region)
+        return _receipt(message.SerializeToString())
 
 
-@functools.lru_cache(maxsize=256)
-def _receipt(asked: int, reached: int, *others: Any) -> Receipt:
-    """Most receipts are equal, and a frozen dataclass is slow to make."""
-    return Receipt(to_level(asked), to_level(reached), *others)
+@functools.lru_cache(maxsize=64)
+def _receipt(data: bytes) -> Receipt:
+    """The receipts of a batch are mostly equal, and each field is slow to read."""
+    message = kv.Receipt.FromString(data)
+    bound = message.staleness_bound_ns / 1e9 if message.HasField("staleness_bound_ns") else None
+    return Receipt(to_level(message.asked), to_level(message.reached), tuple(message.acknowledged_by), message.served_by,
+                   message.leader, bound, message.hints_left, message.superseded, message.duplicate,
+                   message.degraded, message.region)
 
 
 @dataclass(frozen=True)
