@@ -36,24 +36,27 @@ ReplicaStatus ApReplica::status() const {
   if (core_.placement.awaits_queued_move()) status.last_change = "waiting for the moves of other partitions to end";
   if (stopped_) status.last_change = *stopped_;
   const Counters& counters = core_.counters;
-  status.counters = {{"writes", counters.writes},
-                     {"reads", counters.reads},
-                     {"scans", counters.scans},
-                     {"levels_missed", counters.levels_missed},
-                     {"copies_stored", counters.copies_stored},
-                     {"copies_superseded", counters.copies_superseded},
-                     {"concurrent_losses", counters.concurrent_losses},
-                     {"clock_skew_refused", counters.clock_skew_refused},
-                     {"beyond_drift", counters.beyond_drift},
-                     {"hints_made", counters.hints_made},
-                     {"hints_delivered", counters.hints_delivered},
-                     {"dirty_marks", counters.dirty_marks},
-                     {"repairs_sent", counters.repairs_sent},
-                     {"reads_degraded", counters.reads_degraded},
-                     {"reads_hedged", counters.reads_hedged},
-                     {"tokens_not_met", counters.tokens_not_met},
-                     {"awaited_after_loss", resync_.awaited_after_loss().size()},
-                     {"messages_dropped", counters.messages_dropped}};
+  // Sorted, so that the map needs no search. The health log asks every replica, also an idle one.
+  status.counters = {
+      {"awaited_after_loss", resync_.awaited_after_loss().size()},
+      {"beyond_drift", counters.beyond_drift},
+      {"clock_skew_refused", counters.clock_skew_refused},
+      {"concurrent_losses", counters.concurrent_losses},
+      {"copies_stored", counters.copies_stored},
+      {"copies_superseded", counters.copies_superseded},
+      {"dirty_marks", counters.dirty_marks},
+      {"hints_delivered", counters.hints_delivered},
+      {"hints_made", counters.hints_made},
+      {"levels_missed", counters.levels_missed},
+      {"messages_dropped", counters.messages_dropped},
+      {"reads", counters.reads},
+      {"reads_degraded", counters.reads_degraded},
+      {"reads_hedged", counters.reads_hedged},
+      {"repairs_sent", counters.repairs_sent},
+      {"scans", counters.scans},
+      {"tokens_not_met", counters.tokens_not_met},
+      {"writes", counters.writes},
+  };
   if (core_.placement.owner()) report_repair(status);
   report_damage(status);
   return status;

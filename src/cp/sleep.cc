@@ -4,6 +4,13 @@
 #include "cp/replica.h"
 
 namespace rift::cp {
+namespace {
+
+constexpr int heartbeats_per_short_sleep = 10;
+
+Time next_multiple(Duration span, Time after) { return Time((after.time_since_epoch() / span + 1) * span); }
+
+}  // namespace
 
 // Duties without a time of their own rely on the tick of each heartbeat. None of them may be open.
 std::optional<Sleep> CpReplica::sleep(Time now) const {
@@ -12,12 +19,14 @@ std::optional<Sleep> CpReplica::sleep(Time now) const {
   if (hash_check_.next_wake() != Time::max()) return std::nullopt;
   const Duration interval = core_.options.raft.heartbeat_interval;
   // On a heartbeat, so that the groups of a node share the round.
-  const Time log_check((idle_log_.period_end().time_since_epoch() / interval + 1) * interval);
-  const Time until = std::min(next_duty(now), log_check);
+  Time until = std::min(next_duty(now), next_multiple(interval, idle_log_.period_end()));
   if (until < now + interval) return std::nullopt;
   const auto idle = core_.raft.idle(now);
-  if (!idle) return std::nullopt;
-  if (is_leader() && (upkeep_.is_entry_wanted() || !membership_.rests(now, until))) return std::nullopt;
+  if (!idle || (is_leader() && upkeep_.is_entry_wanted())) return std::nullopt;
+  if (is_leader() && !membership_.rests(now, until)) {
+    until = std::min(until, next_multiple(heartbeats_per_short_sleep * interval, now));
+    if (!membership_.rests(now, until)) return std::nullopt;
+  }
   Sleep sleep{.next_beat = idle->next_heartbeat,
               .interval = interval,
               .patience = core_.options.raft.election_timeout_min,

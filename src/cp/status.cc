@@ -77,18 +77,16 @@ ReplicaStatus CpReplica::status() const {
                             .lag = core_.lag.lag_behind(peer.match)});
   }
   status.history.assign(core_.roles.events().begin(), core_.roles.events().end());
+  // Sorted, so that the map needs no search. The health log asks every replica, also an idle one.
   status.counters = {
-      {"healed", core_.counters.healed},
-      {"compactions", core_.counters.compactions},
-      {"log_entries", core_.raft.last_index() - core_.raft.floor().index},
-      {"snapshots_damaged", core_.counters.snapshots_damaged},
-      {"snapshots_installed", core_.counters.snapshots_installed},
-      {"snapshots_sent", core_.counters.snapshots_sent},
       {"commands_applied", core_.counters.commands_applied},
+      {"compactions", core_.counters.compactions},
       {"dedup_clients", core_.applier.dedup_clients()},
       {"entries_applied", core_.counters.entries_applied},
       {"entries_proposed", core_.counters.entries_proposed},
+      {"healed", core_.counters.healed},
       {"last_term", core_.raft.last_term().value()},
+      {"log_entries", core_.raft.last_index() - core_.raft.floor().index},
       {"malformed_commands", core_.applier.malformed()},
       {"messages_dropped", core_.counters.messages_dropped},
       {"read_retries", core_.counters.read_retries},
@@ -99,6 +97,9 @@ ReplicaStatus CpReplica::status() const {
       {"refused", core_.counters.refused},
       {"revision", core_.applier.applied().revision.value()},
       {"role_changes", core_.counters.role_changes},
+      {"snapshots_damaged", core_.counters.snapshots_damaged},
+      {"snapshots_installed", core_.counters.snapshots_installed},
+      {"snapshots_sent", core_.counters.snapshots_sent},
       {"state_hash", core_.applier.applied().hash},
       {"superseded", core_.counters.superseded},
       {"unknown", core_.counters.unknown},

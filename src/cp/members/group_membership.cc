@@ -17,6 +17,14 @@ bool lags_only_by_distance(const Core& core, const raft::PeerStatus& peer) {
   return !lag.is_more && lag.time <= 2 * round_trip + LagMeter::span_time;
 }
 
+bool has_answered_quickly(const Core& core, NodeId successor) {
+  const auto peers = core.raft.peers();
+  const auto peer = std::find_if(peers.begin(), peers.end(), [&](const auto& it) { return it.node == successor; });
+  const auto line_and_disk = peer == peers.end() ? std::nullopt : peer->ack_time;
+  const Duration longest = core.options.raft.election_timeout_min / 4 + core.raft.round_trip();
+  return line_and_disk && std::max(*line_and_disk, core.raft.disk_time()) <= longest;
+}
+
 }  // namespace
 
 GroupMembership::GroupMembership(Core& core, const OutgoingSnapshots& snapshots, Upkeep& upkeep)
@@ -70,18 +78,16 @@ bool GroupMembership::rests(Time now, Time until) const {
   const auto& spec = reconciler_.spec();
   if (!spec || !spec->gone.empty()) return false;
   const GroupState group = state(now);
-  return !next_change(group, *spec) && !reconciler_.successor(group, until);
+  if (next_change(group, *spec)) return false;
+  const auto successor = reconciler_.successor(group, until);
+  return !successor || (until <= next_timing_ && !has_answered_quickly(core_, *successor));
 }
 
 // With a distant successor or slow disks, its election would time out before the votes arrive. The
 // last acknowledgement of an entry shows how long they take. If it was too slow, or there was none,
 // this returns false and requests an empty entry, for a new measurement.
 bool GroupMembership::would_take_over_soon(NodeId successor, Time now) {
-  const auto peers = core_.raft.peers();
-  const auto peer = std::find_if(peers.begin(), peers.end(), [&](const auto& it) { return it.node == successor; });
-  const auto line_and_disk = peer == peers.end() ? std::nullopt : peer->ack_time;
-  const Duration longest = core_.options.raft.election_timeout_min / 4 + core_.raft.round_trip();
-  if (line_and_disk && std::max(*line_and_disk, core_.raft.disk_time()) <= longest) return true;
+  if (has_answered_quickly(core_, successor)) return true;
   if (now < next_timing_) return false;
   next_timing_ = now + timing_interval;
   upkeep_.request_entry();

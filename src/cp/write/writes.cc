@@ -55,7 +55,7 @@ bool Writes::must_gather(std::size_t bytes, Turn& turn) const {
 }
 
 void Writes::follow_commits(Turn& turn) {
-  // A slow disk or a busy machine delays all groups of the node alike. They need the gate most then.
+  // A slow disk or a busy machine delays all groups of the node alike. They still need the gate.
   const Duration patience = commit_gate_patience + 2 * std::min(core_.raft.disk_time(), commit_gate_patience);
   const auto is_late = [&] { return turn.now().steady - uncommitted_.front().second >= patience; };
   for (; !uncommitted_.empty() && uncommitted_.front().first <= core_.raft.commit(); uncommitted_.pop_front()) {

@@ -180,7 +180,9 @@ TEST_P(IdleGroup, ReturnsToItsPreferredLeaderOnTime) {
   kill(1);
   pass(2s);
   MUST(start(1));
-  EXPECT_LE(time_until([&] { return replica(1).leader == n1; }), calm + 1s);
+  pass(calm - 2s);
+  for (const std::uint32_t n : {2U, 3U}) EXPECT_EQ(counter("sleeping_replicas", n), sleeps ? 2U : 0U);
+  EXPECT_LE(time_until([&] { return replica(1).leader == n1; }), 3s);
 }
 
 TEST_P(IdleGroup, DropsItsLog) {
