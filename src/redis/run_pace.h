@@ -23,9 +23,13 @@ class RunPace {
   // Call it whenever the misses of either kind of run have been read.
   bool is_run_due(Time now) {
     const Duration step = now - std::exchange(step_began_, now);
-    if (run_and_read_) fastest_read_ = std::min(step, fastest_read_.value_or(step));
-    if (!run_and_read_) run_and_read_ = step;
-    const Duration cost = *run_and_read_ - fastest_read_.value_or(Duration());
+    // The prefetcher always gets a turn. Otherwise one slow step would remain its fastest.
+    if (!run_and_read_) {
+      run_and_read_ = step;
+      return false;
+    }
+    fastest_read_ = std::min(step, fastest_read_.value_or(step));
+    const Duration cost = *run_and_read_ - *fastest_read_;
     return now - run_began_ >= share * std::max(cost, cost_min_);
   }
 

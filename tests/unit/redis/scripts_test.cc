@@ -129,7 +129,11 @@ TEST_F(RedisScripts, TenTimesTheStepsCostTenTimesTheWork) {
       SCOPED_TRACE(lines.substr(0, 200));
       ScriptPort port;
       port.make_chain(n);
-      port.delay_requests(std::chrono::microseconds(20));
+      std::size_t seen = 0;
+      port.intercept = [&](const Request&) {  // reads and commands take virtual time
+        port.now.steady += std::chrono::microseconds(20 + 2 * (port.commands() - std::exchange(seen, port.commands())));
+        return std::nullopt;
+      };
       ASSERT_THAT(port.ask(port.a, lines), EndsWith(fmt::format(" {}", n)));
       ASSERT_LT(port.commands(), 40 * n);
       ASSERT_LT(port.items_asked(), 15 * n);
@@ -142,7 +146,7 @@ TEST_F(RedisScripts, ASlowScriptIsNotRepeatedForEachKey) {
   make_chain(300);
   std::size_t seen = 0;
   intercept = [&](const Request&) {
-    const bool has_run_again = commands() - std::exchange(seen, commands()) > 1;
+    const bool has_run_again = commands() - std::exchange(seen, commands()) > 2;
     now.steady += std::chrono::microseconds(has_run_again ? 20'000 : 100);
     return std::nullopt;
   };
