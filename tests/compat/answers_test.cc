@@ -275,6 +275,16 @@ TEST_F(CompatCluster, AFolderWithOpenTransactionsEndsThemAsDecided) {
   EXPECT_EQ(counts, (std::map<std::string, int>{{"-1", 26}, {"0", 40}, {"1", 26}}));
 }
 
+// The history was compacted after `row` was written. Then `both` got two values, and a third key
+// was written and deleted.
+TEST_F(CompatCluster, AFolderWithLargeValuesHasTheirRowsAndHistory) {
+  open(baseline_path("cluster.tar.xz", "5b53dc6"));
+  EXPECT_EQ(run({"get", "--ks", "bank", "row", "--deadline", "20s"}).out, std::string(40'000, 'a') + "\n");
+  EXPECT_EQ(run({"get", "--ks", "bank", "both"}).out, std::string(40'000, 'c') + "\n");
+  const std::string events = run({"watch", "--ks", "bank", "--from", "2", "--count", "3", "-o", "json"}).out;
+  for (const char letter : {'b', 'c', 'd'}) EXPECT_NE(events.find(std::string(40'000, letter)), events.npos) << letter;
+}
+
 // The nodes were restarted after `large` was written, and killed after the other writes.
 TEST_F(CompatCluster, AFolderWithAJournalAndBlobFilesOpensWhole) {
   open(baseline_path("cluster.tar.xz", "de383dd"));
