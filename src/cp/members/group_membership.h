@@ -18,7 +18,7 @@ class GroupMembership {
   void restart_calm(Time now) { reconciler_.restart_calm(now); }
   // On a leader: takes the next step towards the group's spec, if one is due.
   void reconcile(Round& round);
-  // On an idle leader: true if neither reconcile() nor departed() has anything to do before `until`.
+  // On an idle leader: true if neither reconcile() nor departed() has work before `until`.
   bool rests(Time now, Time until) const;
 
   // On another replica that the map leaves out: asks whether the group has removed it.
