@@ -111,8 +111,10 @@ void Caller::take(Response response, Time now) {
   // A limited number of copies may need its pauses to outlast an election.
   const bool may_hurry = !options_.pinned && open.retry.attempts_max == 0 && open.sent < prompt_copies_max;
   if (next == Next::back_off && may_hurry && open.mode == Mode::cp &&
-      has_lost_one_node(response, catalog()->partition(open.partition), router_, now))
-    return route(open, now);
+      has_lost_one_node(response, catalog()->partition(open.partition), router_, now)) {
+    open.state = State::backing_off;
+    return set_wake(open, now);
+  }
   apply(open, next, std::move(response), now);
 }
 

@@ -232,6 +232,7 @@ TEST(LostConnection, SendsACpCallToTheOtherReplicasWithoutAPause) {
     const Send copy = w.sent();
     asked.insert(copy.node);
     w.answer(copy, code);
+    w.pass(milliseconds(0));
   }
   EXPECT_EQ(asked.size(), 3U);
   EXPECT_TRUE(w.silent());
@@ -241,6 +242,7 @@ TEST(LostConnection, KeepsThePausesOfALimitedNumberOfCopies) {
   World w;
   w.caller.submit(RequestId(1), {.keyspace = "bank", .key = "k", .retry = RetryPolicy{.attempts_max = 3}}, w.now);
   w.answer(w.sent(), Code::disconnected);
+  w.pass(milliseconds(0));
   EXPECT_TRUE(w.silent());
 }
 

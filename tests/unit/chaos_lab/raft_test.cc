@@ -150,8 +150,8 @@ TEST(LabRaft, ASplitVoteIsRefusedOrGivenUpWithoutLeftovers) {
   tab.call("split-vote");
   EXPECT_THAT(tab.call("split-vote").value("failed", ""), HasSubstr("heal everything first"));
   tab.pass(300);
-  EXPECT_EQ(tab.call("advance", {{"by", 0}})["troubles"].size(), 5U);
-  tab.call("heal", {{"troubles", {"2"}}});
+  EXPECT_EQ(tab.call("advance", {{"by", 0}})["troubles"].size(), 6U) << "a cut, a kill and four pauses";
+  tab.call("heal", {{"troubles", {"3"}}});
   tab.pass(300);
   EXPECT_EQ(tab.call("advance", {{"by", 0}})["troubles"].size(), 1U);
 }
@@ -165,6 +165,7 @@ TEST(LabRaft, HeartbeatsResetTheTimersWhichOtherwiseRunDown) {
   EXPECT_TRUE(raft["nodes"][leader]["timer"].is_null());
   EXPECT_GT(raft["nodes"][follower]["timer"], 400'000);
   EXPECT_EQ(joined(raft, "kind"), "");
+  tab.cut_off_leader();  // or the followers would notice the kill at once
   tab.call("strike", {{"action", "kill"}, {"where", "leader"}});
   const int before = tab.pass(20)["nodes"][follower]["timer"];
   raft = tab.pass(300);
