@@ -1,4 +1,4 @@
-"""A blocking call on the program's own thread, with scripted nodes."""
+"""A blocking call beside the event loop, with scripted nodes."""
 from __future__ import annotations
 
 import gc
@@ -15,8 +15,9 @@ import pytest
 
 import riftkv
 from clusters import PATIENCE, eventually, run
-from riftkv import NotDone, Retry, Unknown, _caller, _direct, _loop
+from riftkv import NotDone, Retry, Unknown, _caller, _loop
 from riftkv._back_off import BackOff
+from riftkv._nodes import refusal
 from scripted_nodes import ScriptedNodes, stay_silent
 
 
@@ -26,13 +27,8 @@ def nodes() -> Iterator[ScriptedNodes]:
         yield scripted
 
 
-@pytest.fixture(autouse=True)
-def unlimited_interruptions(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_direct, "ABANDONED_MAX", sys.maxsize)
-
-
 def connect_line(client: riftkv.Client, address: str) -> None:
-    eventually(client._lines.to(address).connect, "the calling thread has a connection", 0.001)
+    eventually(client._lines.to(address).connect, "the line has a connection", 0.001)
 
 
 @pytest.fixture
@@ -42,10 +38,12 @@ def client(nodes: ScriptedNodes) -> Iterator[riftkv.Client]:
         yield connected
 
 
-def test_a_lone_call_needs_no_other_thread_and_no_other_connection(nodes: ScriptedNodes, client: riftkv.Client) -> None:
+def test_a_lone_call_needs_no_event_loop_and_no_other_connection(nodes: ScriptedNodes, client: riftkv.Client) -> None:
     returned, loop_is_free = threading.Event(), threading.Event()
     client._loop.post(lambda: (returned.wait(PATIENCE), loop_is_free.set()))
     assert client.keyspace("cp").add("7", 1) == 7
+    with ThreadPoolExecutor(1) as pool:
+        assert pool.submit(client.keyspace("cp").add, "8", 1).result() == 8
     assert not loop_is_free.is_set() and len(nodes.peers) == 1
     returned.set()
     riftkv.connect(nodes.addresses[0], deadline=PATIENCE).close()
@@ -63,10 +61,10 @@ def test_a_channel_that_a_tracer_has_wrapped_works(nodes: ScriptedNodes, monkeyp
         assert [client.keyspace("cp").add(str(i), 1) for i in range(20)] == list(range(20))
 
 
-def test_keys_may_come_from_other_calls_on_either_path(client: riftkv.Client, monkeypatch: pytest.MonkeyPatch) -> None:
-    ap = client.keyspace("ap")
-    for most in (sys.maxsize, 0):
-        monkeypatch.setattr(_direct, "ABANDONED_MAX", most)
+@pytest.mark.parametrize("read_own", [False, True], ids=["direct", "by the loop"])
+def test_keys_may_come_from_other_calls(nodes: ScriptedNodes, read_own: bool) -> None:
+    with riftkv.connect(nodes.addresses, deadline=PATIENCE, read_own=read_own) as client:
+        ap = client.keyspace("ap")
         ap.multi_get(ap.get(key).value for key in "ab")
         ap.add_elements("a", elements=(ap.get(key).value for key in "ab"))
 
@@ -123,7 +121,8 @@ def test_another_client_may_be_asked_to_resolve(nodes: ScriptedNodes, client: ri
         assert other.keyspace("cp").resolve(unknown.value) == 7
 
 
-def test_ctrl_c_ends_a_call_that_waits(nodes: ScriptedNodes, client: riftkv.Client) -> None:
+def test_ctrl_c_ends_a_call_that_waits(nodes: ScriptedNodes, client: riftkv.Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_caller, "ATTEMPT_TIMEOUT", PATIENCE)
     ended, main = threading.Event(), threading.get_ident()
     nodes.at = lambda _, node, context: (signal.pthread_kill(main, signal.SIGUSR1), stay_silent(context), ended.set())
     before = signal.signal(signal.SIGUSR1, signal.default_int_handler)
@@ -143,16 +142,65 @@ def test_an_interrupted_call_costs_no_connection(nodes: ScriptedNodes, client: r
         client.keyspace("ap").put("a", "")
         connect_line(client, nodes.addresses[1])
         client.keyspace("ap").put("a", "")
-        client._lines.to(nodes.addresses[1]).abandon()
+        client._lines.to(nodes.addresses[1]).close()
     assert len(nodes.peers) == 2
 
 
-def test_a_program_that_is_often_interrupted_uses_the_loop(nodes: ScriptedNodes, client: riftkv.Client,
-                                                           monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_direct, "ABANDONED_MAX", len(_direct._abandoned) + 1)
-    client._lines.to(nodes.addresses[0]).abandon()
-    monkeypatch.delattr(_direct.Lines, "to")
-    assert client.keyspace("cp").add("7", 1) == 7
+def test_the_end_of_an_interrupted_call_spares_the_next(nodes: ScriptedNodes, client: riftkv.Client) -> None:
+    def at(point: str, node: int, context: Any) -> None:
+        if b"7" in nodes.applied:
+            ended.wait(PATIENCE)
+        else:
+            eventually(lambda: signal.pthread_kill(main, signal.SIGUSR1) or interruptions, "the handler runs")
+            stay_silent(context)
+            ended.set()
+
+    def interrupt_once(*_: object) -> None:
+        if not interruptions:
+            interruptions.append(True)
+            raise KeyboardInterrupt
+
+    ended, main, interruptions, loop = threading.Event(), threading.get_ident(), [], client._loop
+    nodes.at = at
+    loop.post(eventually, lambda: loop._inbox or b"7" in nodes.applied, "the next call has begun")
+    before = signal.signal(signal.SIGUSR1, interrupt_once)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            client.keyspace("ap").put("a", "")
+        with ThreadPoolExecutor(1) as pool:
+            assert pool.submit(client.keyspace("ap").add, "7", 1).result() == 7
+    finally:
+        ended.wait(PATIENCE)
+        signal.signal(signal.SIGUSR1, before)
+
+
+def test_the_main_thread_stays_out_of_grpc(client: riftkv.Client) -> None:
+    modules: set[str] = set()
+    gc.collect()  # the finalizers of earlier channels
+    sys.setprofile(lambda frame, *_: modules.add(frame.f_globals["__name__"].partition(".")[0]))
+    try:
+        client.keyspace("cp").put("a", "")
+        client.close()
+    finally:
+        sys.setprofile(None)
+    assert "riftkv" in modules and "grpc" not in modules
+
+
+def test_a_forgotten_client_leaves_no_thread(nodes: ScriptedNodes) -> None:
+    before = set(threading.enumerate())
+    with pytest.raises(NotDone, match="too_large"):
+        riftkv.connect(nodes.addresses, deadline=PATIENCE).keyspace("cp").put("a", bytes(2**22))
+    own = [thread for thread in set(threading.enumerate()) - before if thread.name.startswith("riftkv")]
+    eventually(lambda: gc.collect() >= 0 and not any(thread.is_alive() for thread in own), "its threads end")
+
+
+def test_a_call_keeps_its_pauses_near_the_deadline(nodes: ScriptedNodes, client: riftkv.Client,
+                                                   monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(_caller, "REFUSAL_TIME", 0.3)
+    nodes.reply = lambda *_: refusal("no_leader", "")
+    with pytest.raises(riftkv.Failure):
+        client.keyspace("cp").put("a", "", deadline=0.7, retry=Retry(back_off_min=10, back_off_max=10))
+    assert client.resends <= 1
 
 
 def interrupted(call: Callable[[], object], index: int, handler: Callable[[], object]) -> str | None:
@@ -198,7 +246,7 @@ def test_a_signal_handler_may_run_anywhere_in_a_call(nodes: ScriptedNodes, tmp_p
         assert outcome in {"raise": ["interrupted", "done"], "call": ["done"], "close": ["done", "not_done", "unknown"]}[action]
         assert nodes.applied[key] in {"done": [1], "not_done": [0]}.get(outcome, [0, 1])
     client.close()
-    assert index > (20 if read_own else 150) and nodes.applied[b"7"] == index + 1
+    assert index > 20 and nodes.applied[b"7"] == index + 1
 
 
 def test_each_thread_gets_its_own_answers(nodes: ScriptedNodes, client: riftkv.Client) -> None:
@@ -226,6 +274,6 @@ for _ in range(2):
     ap.put_all((str(i), "") for i in range(20))
     before = threading.active_count()
     os.waitpid(os.fork() or os._exit(0), 0)
-    print(before > 2, threading.active_count())
+    print(before > 3, threading.active_count())
 """
-    assert run(sys.executable, "-B", "-c", program, timeout=PATIENCE) == "True 2\n" * 2
+    assert run(sys.executable, "-B", "-c", program, timeout=PATIENCE) == "True 3\n" * 2

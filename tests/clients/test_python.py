@@ -329,9 +329,11 @@ def test_an_unknown_outcome_is_settled_by_resolve_or_by_sure(fresh: Cluster) -> 
     assert old.get("u", deadline=PATIENCE).number == total
 
 
-def test_writes_without_a_majority_are_not_done_and_back_off(fresh: Cluster) -> None:
+def test_writes_without_a_majority_are_not_done_and_back_off(fresh: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    # A write is rightly unknown if the refusal of its last copy misses the deadline. On a busy machine, 50 ms are too few.
+    monkeypatch.setattr("riftkv._caller.REFUSAL_TIME", 1.0)
     fresh.lead("bank", "n3")
-    client = riftkv.connect(fresh.addresses, deadline=4)
+    client = riftkv.connect(fresh.addresses, deadline=5)
     fresh.rift("cluster kill n2")
     fresh.rift("cluster kill n3")
     # Until n1 has noticed, it may forward a write, whose outcome is then unknown.

@@ -1,6 +1,6 @@
 """Sends an operation until it has an outcome, and never so that it could take effect twice.
 
-A blocking call may begin on the program's thread, beside the event loop. There it only reads the
+A blocking call may begin on another thread, beside the event loop. There it only reads the
 client's state or changes it in single steps. Before anything else, it moves to the loop.
 """
 from __future__ import annotations
@@ -157,7 +157,8 @@ class _Attempts:
         """Returns the result of the operation, or None when it is time for the next copy."""
         last = await self._take(copy.address, copy.due)
         if last is None and not self._unable and not self._open and self._may_send(copy.until) and not self._is_failing_over():
-            await self._back_off.wait(self, self._sent, self._retry, copy.until - 2 * REFUSAL_TIME)
+            end = copy.until - 2 * REFUSAL_TIME  # one pause is cut short, for a last copy
+            await self._back_off.wait(self, self._sent, self._retry, end if time.monotonic() < end else end + REFUSAL_TIME)
         return last
 
     def _may_send(self, until: float) -> bool:

@@ -1,21 +1,22 @@
 """The event loop of a blocking client, and how the program's threads run coroutines with it.
 
-At any point, a signal handler may interrupt such a thread, and raise, call or close the client. So
-the threads hold no lock: each step that they share is one operation on a built-in container.
+At any point, a signal handler may interrupt the main thread, and raise, call or close the client. So
+that thread runs neither a coroutine nor gRPC, and holds no lock: it hands a job over in one step, and waits.
 """
 from __future__ import annotations
 
 import asyncio
 import collections
 import contextlib
+import contextvars
 import os
+import queue
 import threading
 import time
-import traceback
 from typing import Any, Callable, Coroutine, TypeVar
 
 from riftkv._copy import Copy
-from riftkv._direct import GRPC_LOCK, Lines, may_send_directly, release_grpc_lock
+from riftkv._direct import Lines
 from riftkv._errors import NotDone, Unknown
 from riftkv._nodes import closing, tell
 
@@ -25,30 +26,38 @@ CLOSE_POLL = 0.005
 WATCH_PERIOD = 0.5  # less than a copy has until it is due
 
 
+def _is_main_thread() -> bool:
+    return threading.get_ident() == threading.main_thread().ident
+
+
 class _Job:
     """A coroutine for which a thread waits."""
 
     def __init__(self, work: Coroutine[Any, Any, Any]) -> None:
         self.work = work
         self.task: asyncio.Task[Any] | None = None
+        #: What the coroutine has raised, if it has ended without a task. StopIteration has its result.
+        self.raised: BaseException | None = None
+        self.is_abandoned = False
         self._running = threading.Lock()
         self._running.acquire()
 
     def start(self) -> None:
         self.task = asyncio.get_running_loop().create_task(self.work)
         self.task.add_done_callback(self.end)
+        if self.is_abandoned:
+            self.task.cancel()
 
     def end(self, _: object = None) -> None:
-        if self._running.locked():
+        with contextlib.suppress(RuntimeError):  # a loop that closes ends all jobs
             self._running.release()
 
     def result(self) -> Any:
-        depth = release_grpc_lock()  # the caller may be a signal handler
-        try:
-            self._running.acquire()
-        finally:
-            for _ in range(depth):
-                GRPC_LOCK.acquire()
+        self._running.acquire()
+        if isinstance(self.raised, StopIteration):
+            return self.raised.value
+        if self.raised is not None:
+            raise self.raised
         if self.task is None or not self.task.done() or self.task.cancelled():
             raise Unknown("disconnected", "the client was closed during the call")
         return self.task.result()
@@ -61,13 +70,21 @@ class Loop:
         self._jobs: set[_Job] = set()
         self._singles: set[_Job] = set()  # those that are one operation
         self._inbox: collections.deque[_Job] = collections.deque()
-        # Its thread waits in gRPC for this copy. The thread that removes the job continues it.
+        self._from_main: queue.SimpleQueue[tuple[contextvars.Context, _Job, Lines] | None] = queue.SimpleQueue()
+        self._line_in_use = threading.Lock()  # held while a copy may close its line; no thread waits for it
+        # A thread waits in gRPC for this copy. The thread that removes the job continues it.
         self._parked: dict[_Job, Copy] = {}
         self._watch_timer: asyncio.TimerHandle | None = None
         self._is_closed = False
         self._is_stopped = False
         self.thread = threading.Thread(target=self._serve, name="riftkv", daemon=True)
         self.thread.start()
+        threading.Thread(target=self._serve_main, name="riftkv-worker", daemon=True).start()
+
+    def _serve_main(self) -> None:
+        for context, job, lines in iter(self._from_main.get, None):
+            context.run(self._begin, job, lines)
+            del context, job, lines  # they may keep the client from being collected
 
     def _serve(self) -> None:
         while not self._is_stopped:
@@ -84,11 +101,12 @@ class Loop:
                 self.events.run_until_complete(asyncio.wait(tasks))
         finally:
             self.events.close()
+            self._from_main.put(None)
             for job in self._jobs.copy():
                 job.end()
 
     def run(self, work: Coroutine[Any, Any, T], lines: Lines | None = None) -> T:
-        """With `lines`, the work must await only Caller.call(). If no other such work runs, it begins on this thread."""
+        """With `lines`, the work must await only Caller.call(). If no other such work runs, it begins beside the loop."""
         job = _Job(work)
         try:
             self._jobs.add(job)  # before the check, so that a loop that closes after it ends the job
@@ -99,12 +117,15 @@ class Loop:
                 self.post(job.start)
                 return job.result()
             self._singles.add(job)
-            if len(self._singles) == 1 and may_send_directly():
-                return self._run_here(job, lines)
-            self._submit(job)
+            if len(self._singles) > 1 or self._line_in_use.locked():
+                self._submit(job)
+            elif _is_main_thread():
+                self._from_main.put((contextvars.copy_context(), job, lines))
+            else:
+                self._begin(job, lines)
             return job.result()
         except BaseException:
-            if getattr(work, "cr_frame") is not None:  # it has not ended, as after Ctrl-C
+            if job.raised is None and getattr(work, "cr_frame") is not None:  # it has not ended, as after Ctrl-C
                 self.post(self._abandon, job)
             raise
         finally:
@@ -120,36 +141,41 @@ class Loop:
             return NotDone("in_callback", "a callback cannot make a blocking call, because it runs on the client's thread")
         return None
 
-    def _run_here(self, job: _Job, lines: Lines) -> Any:
+    def _begin(self, job: _Job, lines: Lines) -> None:
+        """Runs the job on this thread, until it ends or moves to the loop."""
+        if not self._line_in_use.acquire(blocking=False):
+            return self._submit(job)
         try:
             while copy := job.work.send(None):
                 if not self._exchange(job, copy, lines):
-                    return job.result()
+                    return self.post(self._line_in_use.release)  # after the copy has its answer
         except StopIteration as returned:
-            return returned.value
-        self._submit(job)
-        return job.result()
+            job.raised = returned.with_traceback(None)
+        except BaseException as error:
+            job.raised = error
+        self._line_in_use.release()
+        if job.raised is None:
+            self._submit(job)
+        else:
+            job.end()
 
     def _exchange(self, job: _Job, copy: Copy, lines: Lines) -> bool:
         """Returns False if the loop has taken the job over."""
         line = lines.to(copy.address)
-        try:
-            if not line.connect():
-                return True
-            copy.stop = line.close
-            self._parked[job] = copy
-            if self._watch_timer is None:
-                self.post(self._watch_soon)
-            reply = line.exchange(copy)
-            if self._parked.pop(job, None):
-                copy.answer(reply)
-                return True
-            self.post(copy.answer, reply)
-            return False
-        except BaseException as interruption:
-            traceback.clear_frames(interruption.__traceback__)  # ends gRPC's unfinished `with` blocks, on this thread
-            line.abandon()
-            raise
+        if not line.connect():
+            return True
+        copy.stop = line.close
+        self._parked[job] = copy
+        if job.is_abandoned:  # before the loop could find it here
+            self.post(self._abandon, job)
+        if self._watch_timer is None:
+            self.post(self._watch_soon)
+        reply = line.exchange(copy)
+        if self._parked.pop(job, None):
+            copy.answer(reply)
+            return True
+        self.post(copy.answer, reply)
+        return False
 
     def _watch_soon(self, delay: float = WATCH_PERIOD) -> None:
         self._watch_timer = self._watch_timer or self.events.call_later(delay, self._watch)
@@ -165,7 +191,7 @@ class Loop:
 
     def _submit(self, job: _Job) -> None:
         """The first job in the inbox wakes the loop for all. No job relies on the main thread, which a signal may hold up."""
-        if threading.get_ident() == threading.main_thread().ident:
+        if _is_main_thread():
             return self.post(job.start)
         self._inbox.append(job)
         try:
@@ -179,12 +205,11 @@ class Loop:
             self._inbox.popleft().start()
 
     def _abandon(self, job: _Job) -> None:
-        self._start_all()
-        self._parked.pop(job, None)
+        job.is_abandoned = True
         if job.task:
             job.task.cancel()
-        else:
-            job.work.close()
+        elif self._parked.pop(job, None):
+            job.start()
 
     def post(self, work: Callable[..., object], *arguments: object) -> None:
         tell(self.events, work, *arguments)

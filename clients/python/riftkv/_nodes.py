@@ -68,7 +68,7 @@ def _describe_connection_failure(details: str) -> str:
 
 
 def is_connected(channel: Any, connects: bool = False) -> bool:
-    """The public form of this call needs a thread for each channel. Without it, calls are only slower."""
+    """A private call of grpcio, because subscribe() reports a lost connection too late. Without it, calls are only slower."""
     try:
         return bool(channel._channel.check_connectivity_state(connects) == grpc.ChannelConnectivity.READY.value[0])
     except (AttributeError, TypeError):
