@@ -200,10 +200,10 @@ class SimulatedFailure : public FailureRound {
   chaos::run::SimSystem system{1};
 };
 
-TEST_F(SimulatedFailure, FailoverTakesAnElectionTimeout) {
+TEST_F(SimulatedFailure, FailoverTakesNoElectionTimeout) {
   ASSERT_NO_FATAL_FAILURE(run({.kind = Failure::failover, .nodes = 3, .rate = 40}));
-  EXPECT_GT(value("outage"), milliseconds(300));
-  EXPECT_LT(value("outage"), milliseconds(2500));
+  EXPECT_GT(value("outage"), milliseconds(1));
+  EXPECT_LT(value("outage"), milliseconds(100));
   EXPECT_EQ(report.requests, 6 * 60U);
   EXPECT_TRUE(outcome.results.rows.front().caught_up_after);
 }

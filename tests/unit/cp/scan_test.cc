@@ -112,13 +112,18 @@ TEST(CpScan, APageEndsBeforeItsBytesPassTheLimit) {
   EXPECT_EQ(keys_of(group.write(scan("whole"))), "whole");
 }
 
-// With keys_only a page stays small, but the values are read anyway. So the number of bytes read
-// must be limited too.
+// With keys_only a page stays small, but values within their rows are read anyway. So the number
+// of bytes read must be limited too.
 TEST(CpScan, APageOfKeysEndsWhereItHasReadEnough) {
   Group group;
   group.elect();
-  const std::string large(limits::value_bytes_max, 'x');
-  for (int i = 0; i < 8; ++i) group.write(put("k" + std::to_string(i), large));
+  const std::string value(HistoryLimits().large_value_bytes_min - 1, 'x');
+  std::string written;
+  for (int i = 100; i < 300; ++i) {
+    const std::string key = "k" + std::to_string(i);
+    group.write(put(key, value));
+    written += key + " ";
+  }
   std::size_t pages = 0;
   std::string keys;
   for (Bytes next("k"); !next.empty(); ++pages) {
@@ -126,11 +131,11 @@ TEST(CpScan, APageOfKeysEndsWhereItHasReadEnough) {
     request.operands->keys_only = true;
     const auto page = group.write(request);
     ASSERT_FALSE(page.results->items.empty());
-    EXPECT_LE(page.results->items.size() * limits::value_bytes_max, scan_read_bytes_max + limits::value_bytes_max);
+    EXPECT_LE(page.results->items.size() * value.size(), scan_read_bytes_max + value.size());
     keys += keys_of(page) + " ";
     next = page.results->next_key;
   }
-  EXPECT_EQ(keys, "k0 k1 k2 k3 k4 k5 k6 k7 ");
+  EXPECT_EQ(keys, written);
   EXPECT_GE(pages, 2U);
 }
 
