@@ -76,7 +76,9 @@ TEST(Failover, LateMessagesDoNotReviveTheLeader) {
     bank.world.run_for(200ms);
     bank.cluster.network().reset_qualities();  // the refusals overtake the heartbeats
     bank.crash();
-    bank.world.run_for(300ms);
+    bank.world.run_for(20ms);
+    EXPECT_EQ(bank.marks("raft.leader_gone"), 0U) << seed;
+    bank.world.run_for(280ms);
     EXPECT_TRUE(bank.is_replaced()) << seed;
   }
 }
