@@ -14,6 +14,7 @@ from typing import Callable, NamedTuple
 from checks.changes import TOP, Changes
 
 CONDA = TOP / "build/conda/env"  # not build/env, which would switch all builds to conda
+HUGE_PAGES = "glibc.malloc.hugetlb=1"  # as in scripts/build: page faults are much of a compiler's time
 
 
 class Unit(NamedTuple):
@@ -67,7 +68,8 @@ def parse(program: list[str], files: list[Path], flags: list[str]) -> str:
     with tempfile.NamedTemporaryFile("w", suffix=".cc", dir=TOP / "build") as source:
         source.write("".join(f'#include "{path}"\n' for path in files))
         source.flush()
-        done = subprocess.run([*program, source.name, *flags], capture_output=True, text=True, errors="replace")
+        done = subprocess.run([*program, source.name, *flags], capture_output=True, text=True, errors="replace",
+                              env={"GLIBC_TUNABLES": HUGE_PAGES, **os.environ})
     return (done.stdout or done.stderr or f"{program[0]} failed on {files[-1]}") if done.returncode else ""
 
 
