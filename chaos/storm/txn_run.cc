@@ -1,7 +1,6 @@
 #include "chaos/storm/txn_run.h"
 
 #include <algorithm>
-#include <limits>
 
 #include <fmt/format.h>
 
@@ -29,8 +28,7 @@ sim::Cluster::Options draw_txn_cluster(Rng& random, const RunOptions& options, T
   cluster.nodes = random.chance(0.5) ? 4 : 5;
   cluster.disk.make_store = options.make_store;
   cluster.cp.history.large_value_bytes_min = options.large_value_bytes_min();
-  // The judge needs every event and tombstone, so even a full disk must not compact the history.
-  cluster.cp.history.bytes_max = std::numeric_limits<std::int64_t>::max();
+  cluster.cp.history.yields_to_full_disk = false;  // the judge needs every event and tombstone
   cluster.shards = random.chance(0.3) ? 3 : 1;
   if (random.chance(0.7)) cluster.cp.compaction.entries_max = 20 + random.below(60);
   cluster.cp.compaction.patience = 1;

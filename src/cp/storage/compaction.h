@@ -27,6 +27,8 @@ struct HistoryLimits {
   std::uint64_t bytes_max = 64 * limits::mebi;
   // From this size on, the history and the key's row share one copy of a value (large_values.h).
   std::size_t large_value_bytes_min = 32 * limits::kibi;
+  // Whether a full disk discards history within the limits above, to free deleted large values.
+  bool yields_to_full_disk = true;
 };
 
 class LogMeter {

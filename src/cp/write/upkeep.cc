@@ -1,7 +1,6 @@
 #include "cp/write/upkeep.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "wire/keys.h"
 
@@ -11,10 +10,6 @@ namespace {
 constexpr Duration retry_interval = limits::heartbeat_interval;
 // Between entries that erase old history or unused pages. Each erases about 256 KiB of history.
 constexpr Duration sweep_interval = std::chrono::milliseconds(5);
-
-bool is_unlimited(const HistoryLimits& history) {
-  return history.bytes_max == std::numeric_limits<std::int64_t>::max();
-}
 
 // A leader whose own disk is full hands over if the others have a quorum with room.
 bool has_quorum_with_room(const Core& core, const Turn& turn) {
@@ -61,9 +56,10 @@ Result<std::vector<wire::Command>> Upkeep::commands_due(Duration log_time, Turn&
   auto floor = history_floor_wanted();
   // While puts are refused, deletes must free space. The history may hold their values.
   const Revision deleted = core_.applier.newest_deleted_value();
-  if (deleted > floor.value_or(core_.applier.applied().compacted) && !has_quorum_with_room(core_, turn))
+  if (core_.options.history.yields_to_full_disk && deleted > floor.value_or(core_.applier.applied().compacted) &&
+      !has_quorum_with_room(core_, turn))
     floor = TRY(end_of_history_record(deleted, core_, turn));
-  if (floor && !is_unlimited(core_.options.history)) {
+  if (floor) {
     MARK(turn.recorder(), "cp.compact_proposed");
     wire::Command& compact = commands.emplace_back();
     compact.verb = Verb::compact;
