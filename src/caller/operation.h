@@ -13,6 +13,7 @@ namespace rift::caller {
 struct RetryPolicy {
   std::uint32_t attempts_max = 0;  // copies, the first one included; 0: until the deadline
   // The wait before the second copy. It doubles with each one, and a random part is taken off.
+  // Without attempts_max, the first copies after the loss of a cp leader do not wait (answers.cc).
   Duration back_off_min = std::chrono::milliseconds(10);
   Duration back_off_max = std::chrono::seconds(1);
 };
