@@ -15,6 +15,7 @@ class SimRedisPort {
   // The node must be up.
   SimRedisPort(sim::Cluster& cluster, NodeId id, std::shared_ptr<const topology::Catalog> map, bool has_bulk);
   bool is_up() const { return node_.is_up() && node_.life() == life_; }
+  std::size_t suspended_scripts() const { return gateway_.prefetchers(); }
   redis::SessionId open() { return gateway_.open(); }
   // Sends inline commands, one per line. The session must have no others under way.
   void send(redis::SessionId session, const std::string& commands, Done done);
