@@ -13,10 +13,12 @@ Time next_multiple(Duration span, Time after) { return Time((after.time_since_ep
 }  // namespace
 
 // Duties without a time of their own rely on the tick of each heartbeat. None of them may be open.
+// The node looks for faults and overdue transactions only in replicas that are awake.
 std::optional<Sleep> CpReplica::sleep(Time now) const {
   if (stopped_ || core_.health != Health::good || writes_.waiting() + reads_.waiting() > 0) return std::nullopt;
   if (!txns().open().empty() || leadership_.is_leaving() || meter_.is_due()) return std::nullopt;
   if (hash_check_.next_wake() != Time::max()) return std::nullopt;
+  if (core_.lag.lags() || incoming_.is_receiving() || core_.unreadable.is_found) return std::nullopt;
   const Duration interval = core_.options.raft.heartbeat_interval;
   // On a heartbeat, so that the groups of a node share the round.
   Time until = std::min(next_duty(now), next_multiple(interval, idle_log_.period_end()));

@@ -77,7 +77,7 @@ ReplicaStatus CpReplica::status() const {
                             .lag = core_.lag.lag_behind(peer.match)});
   }
   status.history.assign(core_.roles.events().begin(), core_.roles.events().end());
-  // Sorted, so that the map needs no search. The health log asks every replica, also an idle one.
+  // Sorted, so that the map needs no search.
   status.counters = {
       {"commands_applied", core_.counters.commands_applied},
       {"compactions", core_.counters.compactions},

@@ -83,6 +83,8 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) override;
   void dump(DumpRequest request, Done<DumpPage> done) override;
 
+  // The status without the sleeping replicas, which have no fault to report (replica/sleep.h).
+  NodeStatus brief_status() { return status_of(ShardLoop::Listing::awake); }
   // Shows each running replica to `look`. For tests and the simulator, on the shard's thread.
   void visit(const std::function<void(const Replica&)>& look) const { loop_.visit(look); }
 
@@ -110,6 +112,8 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   }
   bool takes_notes() const override { return router_.meter().takes_notes(); }
   void on_note(const Note& note) override { router_.on_note(note); }
+
+  NodeStatus status_of(ShardLoop::Listing listing);  // admin.cc
 
   // lifecycle.cc
   Result<void> load();

@@ -342,9 +342,7 @@ void log_health(Process& process, const std::shared_ptr<health::HealthLog>& faul
     process.node->catalog([faults](Result<topology::Catalog> map) {
       if (map) faults->observe(std::move(*map));
     });
-    process.node->status([&process, faults](const Result<NodeStatus>& status) {
-      if (status) faults->note(*status, process.reactor->clock().now().steady, *process.log);
-    });
+    faults->note(process.node->brief_status(), process.reactor->clock().now().steady, *process.log);
   });
 }
 

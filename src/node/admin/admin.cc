@@ -65,7 +65,9 @@ void Node::catalog(Done<topology::Catalog> done) {
 
 void Node::map_age(Done<Duration> done) { done(map_.age()); }
 
-void Node::status(Done<NodeStatus> done) {
+void Node::status(Done<NodeStatus> done) { done(status_of(ShardLoop::Listing::all)); }
+
+NodeStatus Node::status_of(ShardLoop::Listing listing) {
   const bool is_gone = map_.catalog() && is_leaving_or_gone(*map_.catalog(), options_.self);
   NodeStatus status{.identity = identity_,
                     .ready = ready_ && map_.catalog() != nullptr && !router_.is_stopping() && !is_gone,
@@ -73,7 +75,7 @@ void Node::status(Done<NodeStatus> done) {
                     .epoch = map_.durable_epoch(),
                     .reachable = map_.view() ? map_.view()->reachable : std::vector<NodeId>(),
                     .clock_skew = liveness_.clock_skew(),
-                    .replicas = loop_.statuses(),
+                    .replicas = loop_.statuses(listing),
                     .counters = counters_};
   if (!ready_) status.not_ready_because = "starting";
   if (ready_ && !map_.catalog())
@@ -116,7 +118,7 @@ void Node::status(Done<NodeStatus> done) {
   status.counters["frames_sent"] = loop_.outbox().frames_sent();
   status.counters["frames_refused"] = loop_.outbox().frames_refused();
   if (env_.complete_status) env_.complete_status(status);
-  done(std::move(status));
+  return status;
 }
 
 std::optional<std::string> Node::why_claimed() const {

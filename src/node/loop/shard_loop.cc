@@ -112,9 +112,10 @@ void ShardLoop::visit(const std::function<void(const Replica&)>& look) const {
   }
 }
 
-std::vector<ReplicaStatus> ShardLoop::statuses() const {
+std::vector<ReplicaStatus> ShardLoop::statuses(Listing listing) const {
   std::vector<ReplicaStatus> result;
   for (const auto& [partition, hosted] : hosted_) {
+    if (listing == Listing::awake && sleepers_.contains(partition)) continue;
     ReplicaStatus status = hosted.replica->status();
     const bool is_idle_fallback = status.role == ReplicaRole::fallback && status.hints == 0 && status.pending == 0;
     if (is_idle_fallback && !hosted.stopped) continue;

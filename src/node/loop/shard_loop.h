@@ -70,6 +70,7 @@ struct LoopCounters {
 class ShardLoop {
  public:
   using Job = std::function<void(Turn&)>;
+  enum class Listing : std::uint8_t { all, awake };
 
   ShardLoop(Env& env, const Options& options, LoopEvents& events);
 
@@ -88,6 +89,7 @@ class ShardLoop {
   void remove(PartitionId partition);
   bool hosts(PartitionId partition) const { return hosted_.contains(partition); }
   bool runs(PartitionId partition) const;  // hosted and not stopped
+  bool is_awake(PartitionId partition) const { return !sleepers_.contains(partition) && runs(partition); }
   std::uint64_t generation(PartitionId partition) const;
   // Null if the partition is not hosted. A stopped replica is returned too: its status() no longer
   // changes.
@@ -96,7 +98,7 @@ class ShardLoop {
   // use inside a job.
   void for_each(Turn& turn, const std::function<void(Replica&, Turn&)>& verb);
   // Leaves out idle fallback replicas: a node has one for almost every ap partition of others.
-  std::vector<ReplicaStatus> statuses() const;
+  std::vector<ReplicaStatus> statuses(Listing listing = Listing::all) const;
   // Shows each replica that has not stopped to `look`.
   void visit(const std::function<void(const Replica&)>& look) const;
 

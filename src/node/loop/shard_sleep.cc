@@ -2,6 +2,16 @@
 #include "node/loop/shard_loop.h"
 
 namespace rift::node {
+namespace {
+
+// Nobody asks a sleeper for these.
+void check_nothing_to_report(const ReplicaStatus& status) {
+  ASSERT(status.leader != NodeId());
+  ASSERT(!is_damaged(status.role));
+  for (const char* name : {"lags", "unreadable", "intents", "txn_decisions"}) ASSERT(counter(status, name) == 0);
+}
+
+}  // namespace
 
 // Only after a tick, so that a busy replica is seldom asked. Call it after carry_out(), which sets
 // the timers that the sleep replaces.
@@ -12,6 +22,7 @@ void ShardLoop::put_to_sleep(std::span<const ReplicaWork> works, const Turn::Inp
     if (it == hosted_.end() || it->second.listed || it->second.stopped) continue;
     auto sleep = it->second.replica->sleep(inputs.now.steady);
     if (!sleep) continue;
+    if (options_.check_invariants) check_nothing_to_report(it->second.replica->status());
     MARK(env_.recorder, sleep->leads() ? "node.leader_sleeps" : "node.follower_sleeps");
     timers_.forget(work.partition);
     timers_.wake(work.partition, sleep->until);

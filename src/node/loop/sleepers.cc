@@ -8,6 +8,8 @@
 namespace rift::node {
 namespace {
 
+constexpr std::size_t near_slots = 8;
+
 Time end_of_patience(const Sleep& sleep) {
   Time end = Time::max();
   for (const Sleep::Exchange& exchange : sleep.exchanges) end = std::min(end, exchange.heard + sleep.patience);
@@ -16,8 +18,18 @@ Time end_of_patience(const Sleep& sleep) {
 
 }  // namespace
 
+// Heartbeats arrive in the order of their partitions, so the next slot is usually near the last.
 std::size_t Sleepers::position(PartitionId partition) const {
-  return static_cast<std::size_t>(std::ranges::lower_bound(partitions_, partition) - partitions_.begin());
+  for (std::size_t i = last_position_; i < std::min(last_position_ + near_slots, partitions_.size()); ++i) {
+    if (partitions_[i] == partition) return last_position_ = i;
+  }
+  last_position_ = static_cast<std::size_t>(std::ranges::lower_bound(partitions_, partition) - partitions_.begin());
+  return last_position_;
+}
+
+bool Sleepers::contains(PartitionId partition) const {
+  const std::size_t at = position(partition);
+  return at < partitions_.size() && partitions_[at] == partition && slots_[at].sleep;
 }
 
 Sleepers::Slot* Sleepers::find(PartitionId partition) {

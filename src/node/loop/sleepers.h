@@ -15,6 +15,7 @@ class Sleepers {
   void add(PartitionId partition, std::uint64_t generation, Sleep sleep);
   std::optional<Sleep> take(PartitionId partition);  // nothing: the replica is awake
   void forget(PartitionId partition);                // the replica is removed
+  bool contains(PartitionId partition) const;
   std::vector<PartitionId> all() const;
   std::size_t size() const { return size_; }
 
@@ -35,6 +36,7 @@ class Sleepers {
   // Sorted, and dense because every beat walks them. A replica keeps its slot while it is awake.
   std::vector<PartitionId> partitions_;
   std::vector<Slot> slots_;
+  mutable std::size_t last_position_ = 0;  // a hint for position()
   std::size_t size_ = 0;
   Time due_ = Time::max();
 };

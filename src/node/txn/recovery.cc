@@ -10,7 +10,7 @@ void TxnRecovery::tick(const topology::Catalog& catalog) {
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     if (keyspace.mode != Mode::cp) continue;
     for (const topology::Partition& partition : keyspace.partitions) {
-      if (!shared_.loop.runs(partition.id)) continue;
+      if (!shared_.loop.is_awake(partition.id)) continue;  // a sleeper has no open transaction
       for (const wire::TxnRecord* record : overdue_transactions(*shared_.loop.replica(partition.id), now)) {
         const Task task(partition.id, record->id);
         overdue.insert(task);

@@ -33,6 +33,28 @@ TEST(Sleepers, AnswerOnlyTheExpectedMessageAndMissEachGroupByItself) {
   EXPECT_EQ(sleepers.due(), Time(1700ms));
 }
 
+TEST(Sleepers, AgreeWithASetInAnyOrderOfPartitions) {
+  Rng random(1);
+  Sleepers sleepers;
+  std::set<PartitionId> model;
+  std::uint32_t id = 0;
+  for (int i = 0; i < 20'000; ++i) {
+    id = static_cast<std::uint32_t>(id + random.below(random.chance(0.8) ? 12 : 60)) % 60;
+    const PartitionId partition(id + 1);
+    ASSERT_EQ(sleepers.contains(partition), model.contains(partition)) << i;
+    if (model.insert(partition).second) {
+      sleepers.add(partition, 0, {.patience = id * 1ms});
+    } else if (random.chance(0.2)) {
+      sleepers.forget(partition);
+      model.erase(partition);
+    } else if (random.chance(0.2)) {
+      ASSERT_EQ(sleepers.take(partition).value().patience, id * 1ms) << i;
+      model.erase(partition);
+    }
+    ASSERT_TRUE(std::ranges::equal(sleepers.all(), model)) << i;
+  }
+}
+
 class IdleGroup : public testing::TestWithParam<std::tuple<bool, int>>, public NodeWorld {
  protected:
   static constexpr Duration beat = limits::heartbeat_interval;
@@ -100,6 +122,13 @@ TEST_P(IdleGroup, MissesAMuteLeaderAfterAnElectionTimeout) {
   EXPECT_GE(took, limits::election_timeout_min - beat - step);
   EXPECT_LE(took, limits::election_timeout_max + step);
   recover();
+}
+
+TEST_P(IdleGroup, EntersTheBriefStatusWhenItLosesItsLeader) {
+  EXPECT_EQ(node(follower()).brief_status().replicas.size(), sleeps ? 0U : 2U);
+  deafen(follower());
+  pass(limits::election_timeout_max + step);
+  EXPECT_EQ(std::ranges::count(node(follower()).brief_status().replicas, NodeId(), &ReplicaStatus::leader), 2);
 }
 
 TEST_P(IdleGroup, LosesADeafLeaderByCheckQuorum) {
