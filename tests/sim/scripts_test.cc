@@ -55,11 +55,12 @@ class ChainStorm {
     for (storm.start(end); world_.now() < end; world_.run_for(world_.random().between(1ms, 60ms))) {
       const NodeId node = nodes[world_.random().below(nodes.size())];
       if (cluster_.node(node).is_up()) evaluate(node, world_.random().chance(0.5));
-      if (std::ranges::any_of(ports_, [](const auto& it) { return it.second.back().suspended_scripts() > 0; }))
-        ++suspensions;
+      if (has_suspended_script()) ++suspensions;
     }
     storm.calm();
     world_.run_for(10s);
+    EXPECT_FALSE(has_suspended_script());
+    for (const auto& [port, count] : unanswered_) EXPECT_TRUE(count == 0 || !port->is_up()) << "a script hangs";
     judge(topology::active_members(*cluster_.catalog()).front());
   }
 
@@ -69,10 +70,21 @@ class ChainStorm {
  private:
   using Lines = std::vector<std::string>;
 
+  bool has_suspended_script() const {
+    return std::ranges::any_of(ports_, [](const auto& lives) {
+      return lives.second.back().is_up() && lives.second.back().suspended_scripts() > 0;
+    });
+  }
+
   void send(NodeId node, const std::string& command, storm::SimRedisPort::Done done) {
     std::list<storm::SimRedisPort>& lives = ports_[node];
     if (lives.empty() || !lives.back().is_up()) lives.emplace_back(cluster_, node, map_, true);
-    lives.back().send(lives.back().open(), command, std::move(done));
+    storm::SimRedisPort& port = lives.back();
+    ++unanswered_[&port];
+    port.send(port.open(), command, [this, &port, done = std::move(done)](const Lines& reply) {
+      --unanswered_[&port];
+      done(reply);
+    });
   }
 
   void evaluate(NodeId node, bool writes) {
@@ -106,6 +118,7 @@ class ChainStorm {
   std::shared_ptr<const topology::Catalog> map_;
   std::map<NodeId, std::list<storm::SimRedisPort>> ports_;  // one for each incarnation
   std::map<std::string, std::size_t> written_;              // by writer; 0: not done
+  std::map<const storm::SimRedisPort*, int> unanswered_;
   std::size_t writers_ = 0;
 };
 
