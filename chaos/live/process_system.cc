@@ -35,6 +35,7 @@ bool needs_node_faults(const experiment::Experiment& experiment) {
 
 std::vector<std::string> values_of(const std::map<NodeId, std::string>& endpoints) {
   std::vector<std::string> list;
+  list.reserve(endpoints.size());
   for (const auto& [node, endpoint] : endpoints) list.push_back(endpoint);
   return list;
 }
