@@ -12,6 +12,7 @@ add_dependencies(integration_test rift two_networks test_host)
 
 # Each file is one entry in ctest, with these options (cmake/rift_test.cmake).
 set(options_of_answers SECONDS 40)
+set(options_of_burst ALONE)  # a node drops a client that other tests keep from reading
 set(options_of_chaos SECONDS 40)
 set(options_of_cli_faults SECONDS 35)
 set(options_of_expiry ALONE)
