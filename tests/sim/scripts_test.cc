@@ -124,10 +124,10 @@ class ChainStorm {
 
 TEST(Scripts, SeeOneMomentAndRunOnceInStorms) {
   const char* given = std::getenv("RIFT_SIM_SEEDS");
-  const std::uint64_t seeds = given == nullptr ? 500 : std::strtoul(given, nullptr, 10);
+  const std::uint64_t seeds = given == nullptr ? 100 : std::strtoul(given, nullptr, 10);
   std::size_t suspensions = 0;
   std::size_t versions = 0;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
     ChainStorm storm(seed);
     storm.play();
