@@ -14,7 +14,8 @@ from typing import Callable, NamedTuple
 from checks.changes import TOP, Changes
 
 CONDA = TOP / "build/conda/env"  # not build/env, which would switch all builds to conda
-HUGE_PAGES = "glibc.malloc.hugetlb=1"  # as in scripts/build: page faults are much of a compiler's time
+#: As in scripts/build: page faults are much of a compiler's time.
+HUGE_PAGES = "glibc.malloc.hugetlb=1"
 
 
 class Unit(NamedTuple):

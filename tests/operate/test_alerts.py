@@ -176,7 +176,8 @@ def expect(line, cluster, api, tolerated):
 
 def test_the_table_has_every_row_of_the_matrix(tmp_path):
     listed = json.loads(Shell(tmp_path)("chaos list -o json"))["experiments"]
-    rows = [it["experiment"] for it in listed if it["name"] != it["experiment"]]  # only rows have an id
+    # The field `name` holds an id only for the rows of the matrix.
+    rows = [it["experiment"] for it in listed if it["name"] != it["experiment"]]
     named = re.findall(r"[\w-]+", " ".join(line.rows for line in TABLE.values()))
     assert sorted([*named, "duplicated-messages", "power-loss-lazy-sync"]) == sorted(rows)
     assert list(TABLE) == list(FAULTS)

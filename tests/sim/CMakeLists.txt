@@ -8,8 +8,8 @@ endforeach()
 rift_test_file(sim.engine sim_test engine_test.cc SECONDS 20)
 rift_test_file(sim.rows sim_test rows_test.cc BUSY LONG)
 
-# Every run has the first seeds. The long entries have many more, and demand that the rare branches were
-# reached.
+# Every run has the first seeds. The long entries have many more, and demand that the rare
+# branches were reached.
 foreach(name seeds mixed rolling regional transactions scripts)
   set(seeds 20)
   if(name MATCHES "transactions|scripts")
