@@ -1,4 +1,4 @@
-# For a tag such as v1.0.0: builds the archive, the Debian packages and the wheels, and attaches them
+# For a tag such as v1.1.0: builds the archive, the Debian packages and the wheels, and attaches them
 # to a draft release.
 name: release
 on:
