@@ -83,7 +83,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) override;
   void dump(DumpRequest request, Done<DumpPage> done) override;
 
-  // The status without the sleeping replicas, which have no fault to report (replica/sleep.h).
+  // The status without the sleeping replicas, which have no fault to report (Replica::sleep).
   NodeStatus brief_status() { return status_of(ShardLoop::Listing::awake); }
   // Shows each running replica to `look`. For tests and the simulator, on the shard's thread.
   void visit(const std::function<void(const Replica&)>& look) const { loop_.visit(look); }

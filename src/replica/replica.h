@@ -37,6 +37,7 @@ class Replica {
   virtual void resume(Turn&) {}
   // Describes the heartbeats of a replica that has nothing else to do. If the loop takes them over,
   // its next verb is wake(). Meanwhile, status() and all other getters must stay right.
+  // A replica with a fault to report must stay awake: the node's health log skips sleepers.
   virtual std::optional<Sleep> sleep(Time /*now*/) const { return std::nullopt; }
   virtual void wake(const Sleep&, Turn&) {}
 

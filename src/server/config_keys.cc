@@ -52,7 +52,8 @@ std::span<const ConfigKey> described_keys() {
       {"node.compare_every", R"("10s")", true,
        "For ap keyspaces: the interval between anti-entropy rounds, for each partition and peer replica."},
       {"node.purge_after", R"("1m")", true,
-       "For ap keyspaces: the minimum time that a tombstone is kept before it is purged."},
+       "For ap keyspaces: the minimum time that a tombstone is kept before it is purged. It must exceed the error "
+       "of any node's clock."},
       {"node.repair_rate", R"("16MiB")", true,
        "For ap keyspaces: the maximum amount of data per second that this node reads and transfers for anti-entropy "
        "and partition moves."},
