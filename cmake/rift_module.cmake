@@ -26,6 +26,7 @@ function(rift_precompile name)
   target_precompile_headers(${name} PRIVATE ${headers})
 endfunction()
 rift_precompile(rift_pch)
+rift_precompile(rift_cold_pch OPTIONS ${rift_cold} HEADERS nlohmann/json.hpp LIBRARIES nlohmann_json::nlohmann_json)
 
 # Moves those files of the list SOURCES that are in the list CHOSEN to an object library NAME, which
 # is compiled like a module. Leaves the objects in the variable `objects`.
@@ -74,7 +75,9 @@ function(rift_module name)
   if(MODULE_COLD)
     target_compile_options(rift_${name} PRIVATE ${rift_cold})
   endif()
-  if(sources AND (NOT MODULE_COLD OR NOT RIFT_JOIN))  # only the debug preset has one level for both
+  if(MODULE_COLD AND RIFT_JOIN)  # the debug preset has one level for both
+    target_precompile_headers(rift_${name} REUSE_FROM rift_cold_pch)
+  elseif(sources)
     target_precompile_headers(rift_${name} REUSE_FROM rift_pch)
   endif()
 

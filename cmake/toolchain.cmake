@@ -40,6 +40,8 @@ add_library(rift_flags INTERFACE)
 # Some libraries add -pthread, and a precompiled header must have the same flags as its users.
 target_compile_options(rift_flags INTERFACE ${rift_warnings} -pthread -fPIC -fno-semantic-interposition
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+# gcc then collects its garbage from 1 GiB on, not from 256 MiB, which most joined units exceed.
+target_compile_options(rift_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>)
 target_link_libraries(rift_flags INTERFACE Threads::Threads)
 target_include_directories(rift_flags INTERFACE "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
