@@ -76,7 +76,7 @@ rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller
 rift_module(chaos_run    DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                               chaos_experiment)
-rift_module(chaos_storm  DIR chaos/storm
+rift_module(chaos_storm  COLD DIR chaos/storm
                          DEPS topology causal kv health wire caller history redis backup chaos_sim chaos_load chaos_check chaos_fault
                               chaos_run)
 rift_module(chaos_record COLD DIR chaos/record

@@ -1,5 +1,5 @@
 # rift_join(VARIABLE NAME) replaces the list of .cc files in VARIABLE by a few generated files that
-# include them (a unity build). Headers and templates are then compiled once for up to 40 files,
+# include them (a unity build). Headers and templates are then compiled once for up to 50 files,
 # which makes a first build several times as fast. The price: a name that is private to a file must
 # be unique in its module.
 #
@@ -7,7 +7,7 @@
 option(RIFT_JOIN "Compile several files of a module as one" ON)
 
 function(rift_join variable name)
-  set(files_max 40)
+  set(files_max 50)
   list(LENGTH ${variable} count)
   if(NOT RIFT_JOIN OR count LESS 2)
     return()
