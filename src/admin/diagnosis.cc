@@ -197,6 +197,21 @@ void examine_certificates(Examination it) {
                    : "no certificates are needed: the nodes listen on loopback only");
 }
 
+// A recovery takes the lost nodes out of the partitions, and only a rebalance replaces them in ap.
+void examine_replica_count(Examination& it, const topology::Keyspace& keyspace) {
+  std::size_t fewest = keyspace.copies;
+  for (const topology::Partition& partition : keyspace.partitions)
+    fewest = std::min(fewest, std::max(partition.owners.size(), partition.next_owners.size()));
+  if (fewest == keyspace.copies) return;
+  const std::size_t nodes = it.survey.catalog.members.size();
+  it.report(Severity::warning,
+            fmt::format("a partition of {} has only {} of {} replicas", keyspace.name, fewest, keyspace.copies),
+            nodes >= keyspace.copies
+                ? "rift keyspace rebalance " + keyspace.name
+                : fmt::format("add nodes, or rift keyspace alter {} --replication-factor {}; then rebalance",
+                              keyspace.name, nodes));
+}
+
 void examine_data(Examination it) {
   for (const Group& group : it.survey.groups) it.report(diagnose_damage(group));
   it.report(diagnose_replicas(it.survey));
@@ -204,6 +219,7 @@ void examine_data(Examination it) {
     if (keyspace.is_restoring)
       it.report(Severity::warning, name + " is unavailable because its restore has not finished",
                 "wait for `rift backup restore`, or run it again");
+    if (!name.starts_with('_')) examine_replica_count(it, keyspace);
     if (keyspace.copies == 1 && it.survey.catalog.members.size() >= 3 && !name.starts_with('_'))
       it.report(Severity::warning, name + " has only one replica",
                 fmt::format("rift keyspace alter {} --replication-factor 3", name));

@@ -53,7 +53,8 @@ class RegionLoss {
                          needs_all_regions(keyspace_.write) ? " --write majority" : "");
     if (survives_as_placed(rebalanced)) return "rift keyspace rebalance " + keyspace_.name;
     if (regions_left_.size() < 2 && keyspace_.copies > 1)
-      return "add a node in a third region, so that a majority survives: rift members add ADDRESS --rebalance";
+      return "add a node in a third region, so that a majority survives: rift members add ADDRESS --rebalance, "
+             "or rift invite and rift join --region";
     if (is_system()) return "move a vote to another region: rift members promote NODE --instead-of NODE";
     return fmt::format("keep one replica in each region: {} --replication-factor {}", alter, regions_left_.size() + 1);
   }

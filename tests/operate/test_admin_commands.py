@@ -55,6 +55,25 @@ def test_a_lost_quorum_is_reported_and_its_recovery_explained(tmp_path: Path) ->
         assert "split brain" in plan[-2] and plan[-1].startswith("Dry run")
 
 
+def test_doctor_finds_missing_replicas_and_a_lost_node_that_serves_again(tmp_path: Path) -> None:
+    with running(tmp_path, 4) as cluster:
+        lost = cluster.nodes.pop()
+        rift = cluster.rift.setting(RIFT_ENDPOINTS=f"{lost.address},{cluster.nodes[0].address}")
+        rift("keyspace create carts --mode ap")
+        lost.stop(kill=True)
+        rift("members recover --lost n4 --accept-loss")
+        assert "a partition of carts has only 2 of 3 replicas" in rift.attempt("doctor").stdout
+        rift("keyspace rebalance")
+        cluster.await_health()
+        assert "replicas\n" not in rift("doctor")
+        lost.start()
+        try:
+            done = rift.attempt("doctor")
+            assert done.returncode == 2 and f"the former member n4 still serves at {lost.address}" in done.stdout
+        finally:
+            lost.stop(kill=True)
+
+
 def test_a_removed_node_can_be_stopped(tmp_path: Path) -> None:
     with running(tmp_path, 2) as cluster:
         assert "n2 was removed from the cluster, and can now be stopped" in cluster.rift.attempt("members remove n2").stderr
