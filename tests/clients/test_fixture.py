@@ -62,6 +62,21 @@ def test_the_assertion_needs_evidence(single: Cluster) -> None:
         single.assert_linearizable()
 
 
+def test_the_cluster_takes_the_sdks_objects_and_names_what_it_cannot_do(single: Cluster) -> None:
+    bank = single.create_keyspace("bank", read=riftkv.Level.ALL)
+    single.create_keyspace("carts", mode="ap", merge="set").add_elements("ann", ["tea"])
+    single.pause(["n1"])
+    single.resume("n1")
+    bank.put("ann", "1")
+    assert bank.get("ann").receipt.reached == riftkv.Level.ALL
+    with pytest.raises(AssertionError, match="carts: sets and siblings cannot be checked"):
+        single.assert_linearizable()
+    single.assert_linearizable(bank)
+    for fault in (single.kill, single.cut):
+        with pytest.raises(ClusterError, match="there is no node 'n9'; the nodes are n1"):
+            fault("n9")
+
+
 def test_threads_and_subprocesses_are_recorded_but_redis_clients_are_not(single: Cluster) -> None:
     bank = single.create_keyspace("bank")
     source = "import riftkv; riftkv.connect(deadline=60).keyspace('bank').add('n', 1)"

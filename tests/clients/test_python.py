@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import concurrent.futures
+import datetime
 import gc
 import json
 import pickle
@@ -10,6 +11,7 @@ import socket
 import sys
 import threading
 import time
+import uuid
 from pathlib import Path
 from typing import Callable, Iterator
 
@@ -88,8 +90,14 @@ def test_misuse_is_refused_by_name(client: riftkv.Client) -> None:
         with pytest.raises(NotDone) as refused:
             call()
         assert refused.value.code == code
-    with pytest.raises(TypeError):
-        bank.txn().if_version("k", 7)  # type: ignore[arg-type]
+    for advice, call in [("pass the Version", lambda: bank.txn().if_version("k", 7)),
+                         ("pass the Lock", lambda: bank.txn().if_held("k")),
+                         ("pass a dict", lambda: bank.put_all(["US", "DE"])),
+                         ("request_id must be a str", lambda: bank.put("k", "v", request_id=uuid.uuid4())),
+                         ("number of seconds", lambda: bank.put("k", "v", ttl=datetime.timedelta(hours=1))),
+                         ("number of seconds", lambda: bank.get("k", deadline=datetime.timedelta(seconds=1)))]:
+        with pytest.raises(TypeError, match=advice):
+            call()
     with pytest.raises(ValueError):
         bank.put("k", "v", ttl=0)
 

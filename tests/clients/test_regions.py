@@ -25,7 +25,7 @@ def cluster() -> Iterator[Cluster]:
             assert one.regions == {"us": ("n1",), "eu": ("n2", "n3"), "asia": ("n4",)}
             one.heal()
             one.client().keyspace("bank").put("a", "1")
-            far = one.client("n4").keyspace("bank")
+            far = one.client("asia").keyspace("bank")
             assert far.get("a").text == "1"
             eventually(lambda: far.get("a", max_staleness=HOUR).receipt.reached == Level.ONE, "n4 can prove a bound")
             yield one

@@ -12,6 +12,7 @@ import math
 import secrets
 import threading
 import time
+from datetime import timedelta
 from typing import Callable, TypeVar
 
 from riftkv._back_off import BackOff
@@ -304,6 +305,8 @@ class Caller:
             await hand_over(None)
 
     def until(self, deadline: float | None) -> float:
+        if isinstance(deadline, timedelta):
+            raise TypeError("a deadline must be a number of seconds; use total_seconds()")
         return time.monotonic() + min(self.deadline if deadline is None else deadline, BUDGET_MAX)
 
     async def call(self, operation: kv.Operation, make: Callable[[kv.Reply], T], deadline: float | None = None,
@@ -373,6 +376,8 @@ class Caller:
             return make(reply)
         except Unknown as unknown:
             if _has_id(keyspace, operation.WhichOneof("verb")) or _is_counted_once(keyspace, operation):
+                # The node's hint names operation ids, which only the SDK can repeat.
+                unknown.hint = "pass this exception to resolve(); a new call may apply twice, unless it has the same request_id"
                 unknown._resolve = functools.partial(self._resolve, keyspace, operation, make, mark, born)
             raise
 

@@ -18,7 +18,8 @@ RETRY_INTERVAL = 0.1  # the holder may be another process, so nothing reports it
 class Lock:
     """A lock that this program has acquired. A task renews its lease until it is released or lost.
 
-    A paused program may have lost it without knowing: guard writes with Txn.if_held().
+    A paused program may have lost it without knowing: guard writes with Txn.if_held(). The end
+    of a `with` block releases it, and raises nothing if it was lost.
     """
 
     def __init__(self, caller: Caller, keyspace: str, key: bytes, holder: str | None, lease: float) -> None:

@@ -72,6 +72,8 @@ class Builder:
         return self._compare(key, kv.Condition(exists=kv.Exists()))
 
     def if_held(self: Self, lock: Fence) -> Self:
+        if isinstance(lock, (str, bytes)):
+            raise TypeError("pass the Lock that lock() has returned, not its key")
         if lock.keyspace != self._keyspace:
             raise NotDone("invalid", f"the lock belongs to another keyspace: {lock.keyspace}")
         return self._compare(lock.key, kv.Condition(created=lock.fence))

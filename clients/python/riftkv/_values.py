@@ -6,6 +6,7 @@ import functools
 import math
 import re
 from dataclasses import dataclass, field
+from datetime import timedelta
 from typing import Literal, TypeVar, Union
 
 from riftkv.v1 import kv_pb2 as kv
@@ -30,6 +31,8 @@ def to_ms(ttl: float | None) -> int:
     """A time to live as the nodes take it, where 0 means for ever."""
     if ttl is None:
         return 0
+    if isinstance(ttl, timedelta):
+        raise TypeError("a TTL must be a number of seconds; use total_seconds()")
     if not 0 < ttl < math.inf:
         raise ValueError(f"a TTL must be a positive number of seconds, or None, not {ttl}")
     return min(math.ceil(ttl * 1000), 2**63)

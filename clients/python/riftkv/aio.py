@@ -139,7 +139,10 @@ def _elements_of(elements: Iterable[Data]) -> list[bytes]:
 
 
 def pairs_of(pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]]) -> list[tuple[bytes, bytes]]:
-    return [(to_bytes(key), to_bytes(value)) for key, value in (pairs.items() if isinstance(pairs, Mapping) else pairs)]
+    listed = list(pairs.items() if isinstance(pairs, Mapping) else pairs)
+    if any(isinstance(pair, (str, bytes)) for pair in listed):  # "US" would unpack to a key and a value
+        raise TypeError("pass a dict, or pairs of a key and a value")
+    return [(to_bytes(key), to_bytes(value)) for key, value in listed]
 
 
 class Keyspace:
@@ -154,6 +157,8 @@ class Keyspace:
             raise TypeError(f"level must be a riftkv.Level, such as Level.MAJORITY, not {level!r}")
         operation = kv.Operation(keyspace=self.name, key=to_bytes(key), **verb)
         if level or request_id:  # even a default takes time to set
+            if request_id and not isinstance(request_id, (str, bytes)):
+                raise TypeError(f"request_id must be a str, not {type(request_id).__name__}")
             operation.MergeFrom(kv.Operation(level="LEVEL_" + level.name, request_id=request_id))
         return operation
 
@@ -347,8 +352,9 @@ class Keyspace:
         return watch
 
     async def lock(self, key: Data, *, holder: str | None = None, lease: float = 10.0, wait: float = 0.0) -> Lock:
-        """cp: acquires a lock. If it is still held after `wait`, ConditionFailed names the holder.
+        """cp: acquires a lock. If it is still held after `wait`, this raises ConditionFailed.
 
+        The exception's `current[0].value` is the holder.
         `holder` must be unique among the lock's clients; by default it is a random name.
         """
         lock = Lock(self._caller, self.name, to_bytes(key), holder, lease)

@@ -4,6 +4,7 @@ from __future__ import annotations
 import itertools
 import json
 import os
+import shlex
 import socket
 import subprocess
 import time
@@ -11,6 +12,7 @@ from pathlib import Path
 from typing import Any, Iterable, Iterator
 
 from riftkv._blocking import Client, Keyspace, connect
+from riftkv._values import Level
 from riftkv.testing._explain import UNRECORDED, explain
 
 PATIENCE = 60.0  # for what must happen, on a busy machine
@@ -36,6 +38,7 @@ class Cluster:
         self._home = home
         self._clients: list[Client] = []
         self._keyspaces: set[str] = set()
+        self._unchecked: set[str] = set()  # those of sets and siblings
         #: The cluster directory, with the logs n1/log, n2/log, ...
         self.directory = home / "rift/default"
         #: The file in which clients record their calls.
@@ -60,17 +63,23 @@ class Cluster:
         Unless a node is down or cut off, this waits until all replicas are ready.
         """
         options = {"mode": mode, "deadline": f"{PATIENCE:g}s", **options}
-        flags = ["--" + option.replace("_", "-") + ("" if value is True else f"={value}")
+        flags = ["--" + option.replace("_", "-") + ("" if value is True else f"={_word(value)}")
                  for option, value in options.items() if value is not False]
         self.rift("keyspace", "create", name, *flags)
         self._keyspaces.add(name)
+        if options.get("merge") in ("set", "siblings"):
+            self._unchecked.add(name)
         status = self.control("status")
         if not status["cuts"] and all(node["state"] == "running" for node in status["nodes"]):
             self._await_ready()
         return self.client().keyspace(name)
 
     def client(self, node: str | None = None, *, deadline: float = CALL_DEADLINE, **options: Any) -> Client:
-        """Returns a new client, pinned to `node` if given. The options are those of connect()."""
+        """Returns a new client. The options are those of connect().
+
+        `node` pins it to that node, or to the first node of that region. Only a pinned client is in a
+        region: the others reach every node, without a delay and across cuts.
+        """
         if os.environ.get("RIFT_HISTORY") != str(self.history):
             raise ClusterError("this client would not be recorded, because RIFT_HISTORY has changed; "
                                "keep that variable, and use one cluster at a time")
@@ -107,8 +116,7 @@ class Cluster:
 
         A group is a node, a region or a list of them. `one_way` blocks only what the first group sends.
         """
-        groups = [one.split(",") if isinstance(one, str) else list(one) for one in (group, *others)]
-        groups = [[node for name in one for node in self.regions.get(name, [name])] for one in groups]
+        groups = [self._group(one) for one in (group, *others)]
         if not others:
             groups.append([node for node in self.nodes if node not in groups[0]])
         self.control("cut", groups=" / ".join(map(",".join, groups)), one_way=one_way)
@@ -117,21 +125,21 @@ class Cluster:
         """Adds latency in one direction."""
         self.control("delay", **{"from": sender}, to=receiver, ms=seconds * 1000, jitter_ms=jitter * 1000)
 
-    def kill(self, node: str) -> None:
-        """Sends SIGKILL."""
-        self.control("kill", node=node)
+    def kill(self, node: str | Iterable[str]) -> None:
+        """Sends SIGKILL to a node, a region or a list of them, as the next three methods take them."""
+        self._signal("kill", node)
 
-    def start(self, node: str) -> None:
+    def start(self, node: str | Iterable[str]) -> None:
         """Starts a killed node with its data and addresses."""
-        self.control("start", node=node)
+        self._signal("start", node)
 
-    def pause(self, node: str) -> None:
+    def pause(self, node: str | Iterable[str]) -> None:
         """Sends SIGSTOP."""
-        self.control("pause", node=node)
+        self._signal("pause", node)
 
-    def resume(self, node: str) -> None:
+    def resume(self, node: str | Iterable[str]) -> None:
         """Sends SIGCONT."""
-        self.control("resume", node=node)
+        self._signal("resume", node)
 
     def heal(self) -> None:
         """Ends all network faults, starts or resumes all nodes, and waits until they are ready."""
@@ -144,7 +152,7 @@ class Cluster:
                 self.control("resume" if node["state"] == "paused" else "start", node=node["node"])
         self._await_ready()
 
-    def assert_linearizable(self, *keyspaces: str) -> None:
+    def assert_linearizable(self, *keyspaces: str | Keyspace) -> None:
         """Raises AssertionError unless `rift check --mode cp` gives each keyspace a PASS.
 
         The default is every keyspace that create_keyspace() has made or a client has used.
@@ -153,9 +161,12 @@ class Cluster:
         history = self.history.read_bytes().split(b"\n")[:-1]  # a client may be writing a line
         judged = self._check(history)
         problems: list[str] = []
-        for name in keyspaces or sorted({*self._keyspaces, *judged}) or ["the cluster"]:
-            if name not in judged:
-                problems.append(f"{name}: no operation was recorded. {UNRECORDED}")
+        named = [one.name if isinstance(one, Keyspace) else one for one in keyspaces]
+        for name in named or sorted({*self._keyspaces, *judged}) or ["the cluster"]:
+            if name in self._unchecked:
+                problems.append(f"{name}: sets and siblings cannot be checked. Pass the other keyspaces by name.")
+            elif name not in judged:
+                problems.append(f"{name}: no operation was recorded under this name. {UNRECORDED}")
             elif judged[name]["verdict"] != "PASS":
                 problems += explain(judged[name], history)
             elif not self._is_read_since_last_fault(name, history):
@@ -192,9 +203,22 @@ class Cluster:
             self._clients.pop().close()
 
     def _address(self, node: str, kind: str) -> str:
+        return self._addresses[self._known(self.regions.get(node, [node])[0])][kind]
+
+    def _known(self, node: str) -> str:
         if node not in self.nodes:
             raise ClusterError(f"there is no node {node!r}; the nodes are {', '.join(self.nodes)}")
-        return self._addresses[node][kind]
+        return node
+
+    def _group(self, names: str | Iterable[str]) -> list[str]:
+        """Expands regions to their nodes. "c" stands for the pinned clients."""
+        listed = names.split(",") if isinstance(names, str) else names
+        return [node if node == "c" else self._known(node)
+                for name in listed for node in self.regions.get(name.strip(), [name.strip()])]
+
+    def _signal(self, do: str, nodes: str | Iterable[str]) -> None:
+        for node in self._group(nodes):
+            self.control(do, node=node)
 
     def _record(self, fault: str) -> None:
         """Makes the checker demand evidence from the time after the fault.
@@ -246,9 +270,13 @@ class Cluster:
             raise ClusterError(f"the cluster is not ready after {PATIENCE:g} s:\n{self.rift('status')}")
 
 
+def _word(value: str | int) -> str:
+    return value.name.lower() if isinstance(value, Level) else str(value)
+
+
 def _failure(done: subprocess.CompletedProcess[bytes]) -> ClusterError:
     output = (done.stdout + done.stderr).decode(errors="replace").strip()
-    return ClusterError(f"`rift {' '.join(done.args[1:])}` exited with {done.returncode}: {output}")
+    return ClusterError(f"`rift {shlex.join(done.args[1:])}` exited with {done.returncode}: {output}")
 
 
 def _is_ready(status: dict[str, Any]) -> bool:

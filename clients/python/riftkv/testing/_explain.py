@@ -34,4 +34,5 @@ def _describe(lines: list[bytes]) -> str:
         return "part of a range delete"
     ended = next((event for event in events if event["process"] == invoked["process"]), invoked)
     seen = f", saw {json.dumps(ended['seen'])}" if "seen" in ended else ""
-    return f"{ended['f']} {json.dumps(ended['value'])}: {ended.get('outcome', 'unknown')}{seen}"
+    level = f" at {invoked['level'].upper()}" if invoked.get("level", "default") != "default" else ""
+    return f"{ended['f']} {json.dumps(ended['value'])}{level}: {ended.get('outcome', 'unknown')}{seen}"

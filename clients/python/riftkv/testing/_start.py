@@ -27,7 +27,8 @@ def local_cluster(nodes: int | None = None, *, regions: bool | str = False, roun
     their calls, in this process and in its children.
 
     nodes       default: 3, or 3 in each region
-    regions     True for us, eu and asia, or a list such as "home=3,far=2"
+    regions     True for us, eu and asia, or a string such as "home=3,far=2"; the cluster then has the
+                keyspaces bank (cp) and carts (ap)
     round_trip  between any two regions, in seconds
     """
     flags = ["--regions" if regions is True else f"--regions={regions}"] if regions else []
