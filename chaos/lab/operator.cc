@@ -214,6 +214,8 @@ std::string why_not_playable(const experiment::Experiment& experiment, std::size
     return "the lab's clients do not support the Redis protocol; use `rift chaos run`";
   if (!experiment.requests.empty()) return "the lab does not play [[request]]; remove it, or use `rift chaos run`";
   if (!experiment.stores.empty()) return "the lab does not support 'store'; use `rift chaos run`";
+  if (std::ranges::any_of(experiment.loads, [](const auto& load) { return load.shape.max_staleness != Duration(); }))
+    return "the lab's clients do not support 'max_staleness'; use `rift chaos run`";
   if (experiment.founders() != nodes)
     return fmt::format("the experiment needs {} nodes, but this cluster has {}", experiment.founders(), nodes);
   if (!are_alike(experiment.geography, geography))

@@ -167,8 +167,8 @@ Why explain(const LostWrite& lost) {
   return {.sentence = fmt::format("{} acknowledged {} in {}. {} who had not seen it, {}.", to_string(added.node),
                                   check::item_name(*added.value), added.key.view(), other, deed),
           .moral =
-              "Both writes were acknowledged, but the last write wins. Lost updates are the price of writing without "
-              "coordination.",
+              "Both writes were acknowledged, but the last write wins. In ap, that can happen at any level, even "
+              "without a fault.",
           .keyspace = added.keyspace.str(),
           .key = added.key.str()};
 }

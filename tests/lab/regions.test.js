@@ -71,6 +71,7 @@ test("regions with unknown names or the same home stand apart", async (t) => {
   assert.equal(areas.length, names.length);
   for (const [i, [x, y, r]] of areas.entries()) assert.ok(areas.slice(i + 1).every((it) => Math.hypot(it[0] - x, it[1] - y) > it[2] + r), names[i]);
   assert.ok(await page.locator("#switch-regions").isHidden());
+  assert.equal(await page.locator("path.land").first().getAttribute("d"), "");
   await inspect(page, "regions-unknown");
   await close();
 });

@@ -211,7 +211,7 @@ std::vector<std::string> Measures::sentences(const std::string& lesson, const Sc
     const bool overwrites = keyspace.mode == Mode::ap && keyspace.merge == topology::Merge::lww;
     if (lost > 0)
       all.push_back(fmt::format("{} lost {}{}.", keyspace.name, counted(lost, "acknowledged write"),
-                                overwrites ? ", overwritten through a replica that was not up to date" : ""));
+                                overwrites ? ", overwritten by writers that had not seen them" : ""));
   }
   return all;
 }

@@ -58,6 +58,8 @@ const sites = [
 ];
 
 /** @param {Region} region */
+const homeOf = ({ name }) => sites.find(([pattern]) => pattern.test(name))?.[1];
+/** @param {Region} region */
 const ringOf = ({ nodes }) => (nodes.length < 2 ? 0 : nodeSpacing / 2 / Math.sin(Math.PI / nodes.length));
 /** @param {Region} region */
 export const radiusOf = (region) => ringOf(region) + 20;
@@ -77,7 +79,7 @@ export const distance = (a, b) => Math.hypot(nearestCopy(a, b).x - a.x, b.y - a.
  * @param {Region[]} regions at most as many as there are sites
  */
 export function centresOf(regions) {
-  const homes = regions.map(({ name }) => sites.find(([pattern]) => pattern.test(name))?.[1]);
+  const homes = regions.map(homeOf);
   /** @type {Point[]} */
   const centres = [];
   for (const i of [...regions.keys()].sort((a, b) => Number(!homes[a]) - Number(!homes[b]))) {
@@ -89,6 +91,12 @@ export function centresOf(regions) {
   }
   return centres;
 }
+
+/**
+ * Otherwise the continents would show a region in a place where it is not.
+ * @param {Region[]} regions
+ */
+export const areAllAtHome = (regions) => centresOf(regions).every((centre, i) => centre === homeOf(regions[i]));
 
 /**
  * Puts the nodes on a ring around the centre of their region.

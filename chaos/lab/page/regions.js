@@ -1,6 +1,6 @@
 // Regions on the world map, the cables between them, and the latency that their clients get.
 import { act, splitOff, strike } from "./api.js";
-import { centresOf, distance, land, nearestCopy, radiusOf, world, wrapped } from "./atlas.js";
+import { areAllAtHome, centresOf, distance, land, nearestCopy, radiusOf, world, wrapped } from "./atlas.js";
 import { openScenario, run } from "./clock.js";
 import { byId, fill, html, set, setText, svg } from "./dom.js";
 import { between } from "./geometry.js";
@@ -94,7 +94,7 @@ export function makeWorld(first, pressable) {
   painters.length = 0;
   const all = [...scene.regions.keys()];
   if (all.length === 0) return [];
-  return [svg("rect", { class: "sea", ...world, rx: 8 }), svg("path", { class: "land", d: land }),
+  return [svg("rect", { class: "sea", ...world, rx: 8 }), svg("path", { class: "land", d: areAllAtHome(scene.regions) ? land : "" }),
           ...all.flatMap((i) => all.slice(i + 1).map((j) => makeCable([i, j], pressable))),
           ...centresOf(scene.regions).map((centre, i) => makeRegion(scene.regions[i], centre, pressable))];
 }

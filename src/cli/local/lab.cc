@@ -90,7 +90,11 @@ Result<void> lab(const Context& context, const LabChoice& choice) {
                                  .binary = std::filesystem::read_symlink("/proc/self/exe", error),
                                  .port = choice.port,
                                  .quote = shell_word};
+  if (choice.has_regions && !choice.file.empty())
+    return rift::fail(Code::invalid,
+                      "--regions takes no names and no file; put your own regions in a file, and run `rift lab FILE`");
   if (!choice.file.empty()) options.file = TRY(chaos::experiment::find_experiment(choice.file));
+  if (options.file && context.format == Format::text) tell("{} is the first lesson under Course.\n", choice.file);
   if (choice.on == "sim") return show_simulated(context, options, choice);
   if (choice.cluster) return show(context, options, *choice.cluster);
   return show_own_cluster(context, options, choice);
@@ -126,7 +130,7 @@ void add_lab(CLI::App& app, Context& context) {
       ->capture_default_str()
       ->excludes(file, name, dir);
   verb->add_flag("--regions", choice->has_regions, "Spread the nodes (default: 9) over Virginia, Frankfurt and Sydney")
-      ->excludes(file, name, dir);
+      ->excludes(name, dir);
   verb->add_option("--port", choice->port, "Port of the page on 127.0.0.1 (default: a free one)");
   refuse_empty(
       verb->add_option("--out", choice->out, "Directory for saved experiments and their report")->capture_default_str(),

@@ -79,6 +79,12 @@ TEST(LabRegions, TheirLessonsNeedTheLabsWorld) {
   }
 }
 
+TEST(LabRegions, RefusesALessonWhoseReadsItWouldNotMake) {
+  auto lesson = MUST(experiment::find_experiment("lesson-sydney"));
+  lesson.loads.at(0).shape.max_staleness = 1s;
+  EXPECT_THAT(why_not_playable(lesson, world_nodes, lesson.keyspaces, lesson.geography), HasSubstr("max_staleness"));
+}
+
 TEST(LabRegions, ALinkOpensTheSameClusterInEveryLab) {
   for (const bool has_regions : {false, true}) {
     const std::string text = to_json(Link{.scenario = {.nodes = 6, .has_regions = has_regions}});
