@@ -44,7 +44,8 @@ Result<void> read_round_trips(Table& table, const Node& node, fault::Geography& 
   for (const Member& from : std::get<Node::Members>(node.value)) {
     if (!from.node.is_table()) return table.wrong(from.node, form);
     for (const Member& to : std::get<Node::Members>(from.node.value)) {
-      if (!to.node.is_text()) return table.wrong(to.node, form);
+      if (!to.node.is_text())
+        return table.wrong(to.node, R"(a round trip needs a unit and quotes, such as us.eu = "90ms")");
       Duration time{};
       TRY(Table(from.node, table.file()).duration(to.key, time));
       if (const auto added = add_round_trip(geography, {from.key, to.key}, time); !added)
@@ -55,6 +56,10 @@ Result<void> read_round_trips(Table& table, const Node& node, fault::Geography& 
 }
 
 Result<void> read_geography(Table& table, fault::Geography& geography) {
+  for (const std::string key : {"region", "round_trip"}) {
+    if (const Node* plural = table.find(key + "s"))
+      return table.wrong(*plural, fmt::format("unknown key '{0}s'; did you mean '{0}'?", key));
+  }
   TRY(for_each_table(table, "region", [&](Table& part) { return read_region(part, geography); }));
   const Node* round_trips = table.find("round_trip");
   if (round_trips != nullptr) TRY(read_round_trips(table, *round_trips, geography));

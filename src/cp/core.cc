@@ -104,7 +104,8 @@ std::string Core::why_no_leader(Time now) const {
   if (raft.leader() != NodeId(0))
     return fmt::format("{} has not heard from {}, the last leader of {}, for {:.1f} s", to_string(options.self),
                        to_string(raft.leader()), options.name, to_seconds(now - roles.leader_heard()));
-  return fmt::format("{} is electing a leader{} ({})", options.name, since, counted);
+  return fmt::format("{} hears no leader of {}, and asks for an election{} ({})", to_string(options.self), options.name,
+                     since, counted);
 }
 
 std::string Core::why_no_copy() const {

@@ -253,7 +253,8 @@ Result<Catalog> add_member(const Catalog& catalog, Member member) {
   }
   TRY(check_other_nodes(catalog, member));
   if (member.region.empty() && has_regions(catalog))
-    return fail(Code::invalid, fmt::format("this cluster has regions, but {} has none; start it with node.region set",
+    return fail(Code::invalid, fmt::format("this cluster has regions, but {} has none; start it with node.region set, "
+                                           "or repeat `rift join` with --region",
                                            to_string(node)));
   if (catalog.members.size() >= limits::members_max)
     return fail(Code::too_large, fmt::format("a cluster can have at most {} nodes", limits::members_max));

@@ -20,8 +20,9 @@ Exit check_config(const Context& context, const std::string& path) {
   const auto config = server::load_config({.path = path, .overrides = {}, .environment = server::rift_environment()});
   const auto checked = config ? server::check_before_start(*config) : tl::unexpected(config.error());
   if (!checked)
-    return show_error(context.format, {Code::invalid, checked.error().detail},
-                      "`rift config default` shows all keys and how to write their values");
+    return show_error(
+        context.format, {Code::invalid, checked.error().detail},
+        "`rift config check FILE` checks another file; `rift config default` shows all keys and their values");
   const Exposure exposure = checked->exposure;
   if (context.format == Format::json) {
     write_json({{"schema", "rift.config_check/1"},

@@ -49,10 +49,11 @@ class ProgressLine {
   std::string phase_;
 };
 
-chaos::check::Subject rift_subject() {
+chaos::check::Subject rift_subject(Duration round_trip) {
   return {.version = RIFT_VERSION,
-          .failure_timeout = fmt::format("{:g} to {:g} s (election timeout)", to_seconds(limits::election_timeout_min),
-                                         to_seconds(limits::election_timeout_max)),
+          .failure_timeout =
+              fmt::format("{:g} to {:g} s (election timeout)", to_seconds(limits::election_timeout_min + round_trip),
+                          to_seconds(limits::election_timeout_max + 2 * round_trip)),
           .settings = fmt::format(
               "Defaults: heartbeat {:g} ms, pre-vote, hinted handoff. The experiment sets the keyspaces; by default, "
               "every node has a replica, "
@@ -188,7 +189,7 @@ Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop) {
   chaos::experiment::Outcome outcome = TRY(std::move(finished));
   outcome.results.replay = wanted.replay;
   chaos::check::Subject& subject = outcome.results.subject;
-  if (subject.store.empty()) subject = rift_subject();
+  if (subject.store.empty()) subject = rift_subject(wanted.experiment.geography.longest_round_trip());
   if (wanted.on == On::processes)
     subject.network = wanted.network.kind, subject.why_not_packets = wanted.network.why_not_packets;
   ran.story = chaos::report::make_story(wanted.experiment, outcome);

@@ -195,7 +195,7 @@ std::string receipt_line(const Show& show, const Response& response) {
   std::string text = receipt.reached == Level::unspecified ? "" : fmt::format("level {}", to_string(receipt.reached));
   const bool is_raised = receipt.asked != Level::unspecified && is_weaker(receipt.asked, receipt.reached);
   if (is_raised) text += fmt::format(" (requested {})", to_string(receipt.asked));
-  if (!receipt.region.empty()) text += "   region " + for_stdout(std::string_view(receipt.region));
+  if (!receipt.region.empty()) text += "   served in region " + for_stdout(std::string_view(receipt.region));
   if (!receipt.acknowledged_by.empty())
     text += fmt::format("   acknowledged by {}", node_list(receipt.acknowledged_by));
   if (!receipt.stand_ins.empty()) text += fmt::format("   fallback replicas: {}", node_list(receipt.stand_ins));

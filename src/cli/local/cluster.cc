@@ -173,6 +173,9 @@ Exit up(const Context& context, ClusterOptions options) {
   // this.
   if (!*is_shared) ::umask(S_IRWXG | S_IRWXO);
   if (options.foreground) return run_foreground(context, options);
+  if (const auto plan = cluster::read_plan(dir); plan && options.regions.nodes && plan->nodes.size() != options.nodes)
+    tell("--nodes has no effect, because this cluster exists; `rift cluster rm{}` removes it\n",
+         options.cluster.flag());
   const std::string log = cluster::supervisor_log(dir);
   std::vector<std::string> words = {"cluster",
                                     "up",
