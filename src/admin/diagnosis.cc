@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "health/symptoms.h"
 #include "kv/health_limits.h"
+#include "topology/owners.h"
 
 namespace rift::admin {
 namespace {
@@ -203,7 +204,7 @@ void examine_replica_count(Examination& it, const topology::Keyspace& keyspace) 
   for (const topology::Partition& partition : keyspace.partitions)
     fewest = std::min(fewest, std::max(partition.owners.size(), partition.next_owners.size()));
   if (fewest == keyspace.copies) return;
-  const std::size_t nodes = it.survey.catalog.members.size();
+  const std::size_t nodes = topology::active_members(it.survey.catalog).size();
   it.report(Severity::warning,
             fmt::format("a partition of {} has only {} of {} replicas", keyspace.name, fewest, keyspace.copies),
             nodes >= keyspace.copies

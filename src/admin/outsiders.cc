@@ -14,7 +14,7 @@ constexpr auto outsider_limit = std::chrono::seconds(2);
 bool serves_as_former_member(const NodeStatus& status, const topology::Catalog& catalog) {
   if (!status.ready || status.identity.cluster != catalog.cluster || status.epoch >= catalog.epoch) return false;
   const topology::Member* member = catalog.member(status.identity.node);
-  return member == nullptr || member->disk != status.identity.disk;
+  return member == nullptr || member->state == topology::MemberState::lost || member->disk != status.identity.disk;
 }
 
 }  // namespace
@@ -22,7 +22,9 @@ bool serves_as_former_member(const NodeStatus& status, const topology::Catalog& 
 std::vector<Diagnosis> diagnose_outsiders(const std::vector<std::string>& endpoints, const topology::Catalog& catalog) {
   std::map<std::string, std::future<Result<StatusReply>>> asked;
   for (const std::string& address : endpoints) {
-    const auto is_there = [&](const auto& entry) { return entry.second.client_address == address; };
+    const auto is_there = [&](const auto& entry) {
+      return entry.second.client_address == address && entry.second.state != topology::MemberState::lost;
+    };
     if (std::ranges::none_of(catalog.members, is_there))
       asked[address] = std::async([address] { return AdminClient(address, outsider_limit).status(); });
   }

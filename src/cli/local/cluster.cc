@@ -173,7 +173,8 @@ Exit up(const Context& context, ClusterOptions options) {
   // this.
   if (!*is_shared) ::umask(S_IRWXG | S_IRWXO);
   if (options.foreground) return run_foreground(context, options);
-  if (const auto plan = cluster::read_plan(dir); plan && options.regions.nodes && plan->nodes.size() != options.nodes)
+  if (const auto plan = cluster::read_plan(dir);
+      plan && options.regions.nodes && plan->nodes.size() != *options.regions.nodes)
     tell("--nodes has no effect, because this cluster exists; `rift cluster rm{}` removes it\n",
          options.cluster.flag());
   const std::string log = cluster::supervisor_log(dir);

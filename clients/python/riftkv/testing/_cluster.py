@@ -126,7 +126,7 @@ class Cluster:
         self.control("delay", **{"from": sender}, to=receiver, ms=seconds * 1000, jitter_ms=jitter * 1000)
 
     def kill(self, node: str | Iterable[str]) -> None:
-        """Sends SIGKILL to a node, a region or a list of them, as the next three methods take them."""
+        """Sends SIGKILL to a node, a region or a list of them."""
         self._signal("kill", node)
 
     def start(self, node: str | Iterable[str]) -> None:
@@ -213,11 +213,11 @@ class Cluster:
     def _group(self, names: str | Iterable[str]) -> list[str]:
         """Expands regions to their nodes. "c" stands for the pinned clients."""
         listed = names.split(",") if isinstance(names, str) else names
-        return [node if node == "c" else self._known(node)
+        return [node if node in ("c", "rest") else self._known(node)
                 for name in listed for node in self.regions.get(name.strip(), [name.strip()])]
 
     def _signal(self, do: str, nodes: str | Iterable[str]) -> None:
-        for node in self._group(nodes):
+        for node in map(self._known, self._group(nodes)):
             self.control(do, node=node)
 
     def _record(self, fault: str) -> None:
