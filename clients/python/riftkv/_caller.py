@@ -376,7 +376,9 @@ class Caller:
             return make(reply)
         except Unknown as unknown:
             if _has_id(keyspace, operation.WhichOneof("verb")) or _is_counted_once(keyspace, operation):
-                if unknown.code != "dedup_expired":  # the node's hint names operation ids, which only the SDK can repeat
+                # The node's hint names operation ids, which a program cannot set.
+                # After dedup_expired, neither resolve() nor a request id helps.
+                if unknown.code != "dedup_expired":
                     unknown.hint = "pass this exception to resolve(); without the same request_id, a new call may apply twice"
                 unknown._resolve = functools.partial(self._resolve, keyspace, operation, make, mark, born)
             raise

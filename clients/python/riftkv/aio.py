@@ -140,7 +140,8 @@ def _elements_of(elements: Iterable[Data]) -> list[bytes]:
 
 def pairs_of(pairs: Mapping[Any, Any] | Iterable[tuple[Data, Data]]) -> list[tuple[bytes, bytes]]:
     listed = list(pairs.items() if isinstance(pairs, Mapping) else pairs)
-    if any(isinstance(pair, (str, bytes)) for pair in listed):  # "US" would unpack to a key and a value
+    # "US" would unpack to a key and a value.
+    if any(isinstance(pair, (str, bytes)) for pair in listed):
         raise TypeError("pass a dict, or pairs of a key and a value")
     return [(to_bytes(key), to_bytes(value)) for key, value in listed]
 

@@ -63,7 +63,7 @@ class Cluster:
         Unless a node is down or cut off, this waits until all replicas are ready.
         """
         options = {"mode": mode, "deadline": f"{PATIENCE:g}s", **options}
-        flags = ["--" + option.replace("_", "-") + ("" if value is True else f"={_word(value)}")
+        flags = ["--" + option.replace("_", "-") + ("" if value is True else f"={_flag_value(value)}")
                  for option, value in options.items() if value is not False]
         self.rift("keyspace", "create", name, *flags)
         self._keyspaces.add(name)
@@ -211,7 +211,7 @@ class Cluster:
         return node
 
     def _group(self, names: str | Iterable[str]) -> list[str]:
-        """Expands regions to their nodes. "c" stands for the pinned clients."""
+        """Expands regions to their nodes. Keeps "c" (the pinned clients) and "rest"."""
         listed = names.split(",") if isinstance(names, str) else names
         return [node if node in ("c", "rest") else self._known(node)
                 for name in listed for node in self.regions.get(name.strip(), [name.strip()])]
@@ -270,7 +270,7 @@ class Cluster:
             raise ClusterError(f"the cluster is not ready after {PATIENCE:g} s:\n{self.rift('status')}")
 
 
-def _word(value: str | int) -> str:
+def _flag_value(value: str | int) -> str:
     return value.name.lower() if isinstance(value, Level) else str(value)
 
 
