@@ -130,14 +130,14 @@ void SimNetwork::offer(env::ConnectionId id) {
   const auto [from, peer, lane] = connection->key;
   Port* sender = port(from);
   if (sender == nullptr) return;
-  connection->accepted = receiver(*connection)->events_->accept(id, lane, sender->hello_);
-  world_.after(delay() + 2 * geography().one_way(from, peer),
-               [this, id, accepted = connection->accepted] { answer(id, accepted); });
+  const env::Admission admission = receiver(*connection)->events_->accept(id, lane, sender->hello_);
+  connection->accepted = admission == env::Admission::accepted;
+  world_.after(delay() + 2 * geography().one_way(from, peer), [this, id, admission] { answer(id, admission); });
 }
 
 // The receiver's decision reaches the sender, which may send only from here on. A cut of the way
 // back does not hold it, because it would then stop what the sender sends too.
-void SimNetwork::answer(env::ConnectionId id, bool accepted) {
+void SimNetwork::answer(env::ConnectionId id, env::Admission admission) {
   Connection* connection = find(id);
   if (connection == nullptr) return;
   const NodeId from = std::get<0>(connection->key);
@@ -145,8 +145,10 @@ void SimNetwork::answer(env::ConnectionId id, bool accepted) {
     ++held_[{from, connection->to}];
     return;
   }
-  if (!accepted) return close(id, Redial::yes);
   Port* sender = port(from);
+  if (admission == env::Admission::expelled && sender != nullptr && !is_cut(connection->to, from))
+    sender->executor_.post([sender, peer = std::get<1>(connection->key)] { sender->events_->link_expelled(peer); });
+  if (admission != env::Admission::accepted) return close(id, Redial::yes);
   if (sender == nullptr) return;
   sender->executor_.post([this, sender, id] {
     Connection* opened = find(id);

@@ -115,7 +115,7 @@ class SimNetwork {
   void try_connect(const Key& key, std::uint64_t dial_number);
   void try_again(const Key& key, std::uint64_t dial_number);
   void offer(env::ConnectionId id);
-  void answer(env::ConnectionId id, bool accepted);
+  void answer(env::ConnectionId id, env::Admission admission);
   bool send(NodeId from, NodeId peer, env::Lane lane, Bytes frame);
   bool make_room(Connection& connection, env::Lane lane, std::size_t bytes);
   Time arrival_of_next(Connection& connection, std::size_t bytes);
@@ -165,6 +165,7 @@ class SimNetwork::Port final : public env::Network {
   void dial(NodeId peer, const std::string& address) override;
   void forget(NodeId peer) override;
   bool send(NodeId peer, env::Lane lane, Bytes frame) override;
+  void close(env::ConnectionId connection) override { network_.close(connection, Redial::yes); }
   // The machine goes down with the process, so nothing will refuse the peers' new connections.
   void lose_machine() { has_machine_ = false; }
 

@@ -22,13 +22,16 @@ constexpr std::size_t lane_count = 3;
 // An accepted connection. Unique while the process runs.
 using ConnectionId = Id<struct ConnectionIdTag, std::uint64_t>;
 
+// The answer to a peer's hello. `expelled` is a refusal of which the peer learns (link_expelled()).
+enum class Admission : std::uint8_t { accepted, refused, expelled };
+
 // Callbacks of the network, called on the shard's thread.
 class NetworkEvents {
  public:
   virtual ~NetworkEvents() = default;
-  // A peer has opened a connection and sent `hello` as its first message. Return false to close
-  // it; closed() is called only for accepted connections.
-  virtual bool accept(ConnectionId connection, Lane lane, ByteView hello) = 0;
+  // A peer has opened a connection and sent `hello` as its first message. Unless it is accepted,
+  // the connection ends without a call of closed().
+  virtual Admission accept(ConnectionId connection, Lane lane, ByteView hello) = 0;
   virtual void receive(ConnectionId connection, Lane lane, Bytes frame) = 0;
   virtual void closed(ConnectionId connection) = 0;
   // The connection that this node has dialled to `peer` came up or went down.
@@ -37,6 +40,8 @@ class NetworkEvents {
   // After link_down() of the control lane, the peer's address has refused new connections. Its
   // process has probably ended. A cut link or a dead machine is silent, and is not reported.
   virtual void link_refused(NodeId peer) = 0;
+  // The peer has answered a hello with Admission::expelled. The network keeps dialling.
+  virtual void link_expelled(NodeId peer) = 0;
 };
 
 // Called on the shard's thread.
@@ -54,6 +59,8 @@ class Network {
   // False: the frame was certainly not sent, because there is no connection, or the queue of the
   // data or bulk lane is full. True does not promise delivery.
   virtual bool send(NodeId peer, Lane lane, Bytes frame) = 0;
+  // Ends an accepted connection, so that the peer sends a new hello. closed() follows.
+  virtual void close(ConnectionId connection) = 0;
 };
 
 }  // namespace rift::env

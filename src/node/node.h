@@ -140,12 +140,13 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void read_map(Turn& turn);
 
   // links.cc
-  bool accept(env::ConnectionId connection, env::Lane lane, ByteView hello) override;
+  env::Admission accept(env::ConnectionId connection, env::Lane lane, ByteView hello) override;
   void receive(env::ConnectionId connection, env::Lane lane, Bytes frame) override;
   void closed(env::ConnectionId connection) override;
   void link_up(NodeId peer, env::Lane lane) override;
   void link_down(NodeId peer, env::Lane lane) override;
   void link_refused(NodeId peer) override;
+  void link_expelled(NodeId peer) override;
   void on_process_ended(NodeId peer);
   void on_disconnect(NodeId peer, env::Lane lane);
   void on_node_message(env::ConnectionId connection, NodeId from, const Bytes& message);

@@ -24,6 +24,8 @@ inline constexpr const char* to_key = "rift-to";
 // Sent by a server that echoes empty messages and joins the parts of frames. Servers of earlier
 // releases do neither, and are sent neither.
 inline constexpr const char* parts_key = "rift-parts";
+// In the trailing metadata of a refusal: env::Admission::expelled. Earlier releases ignore it.
+inline constexpr const char* expelled_key = "rift-expelled";
 
 // Creates a channel with a connection of its own. `tls` is null for plain text. With it, the
 // certificate at the other end must name `peer`.

@@ -38,13 +38,15 @@ class StreamConnection final : public Connection {
     options_.service.RequestCall(&context_, &stream_, &options_.queue, &options_.queue, requested_.await());
   }
 
-  void decided(bool accepted) override {
+  void decided(env::Admission admission) override {
+    const bool accepted = admission == env::Admission::accepted;
     if (ending_) {  // too late; the shard counts the connection as open unless it hears of the end
       if (accepted) options_.delivery->closed(options_.id);
       return;
     }
     if (!accepted) {
       ++counters().turned_away;
+      if (admission == env::Admission::expelled) context_.AddTrailingMetadata(expelled_key, "1");
       finish({grpc::StatusCode::PERMISSION_DENIED, "the node does not accept this peer"});
       return;
     }
@@ -62,7 +64,7 @@ class StreamConnection final : public Connection {
 
   void end() override {
     if (requested_.is_pending()) return;  // the server's shutdown ends this operation
-    finish({grpc::StatusCode::UNAVAILABLE, "the node is stopping"});
+    finish({grpc::StatusCode::UNAVAILABLE, "the node has closed the connection"});
   }
 
  private:
@@ -147,12 +149,12 @@ class StreamConnection final : public Connection {
       return finish({grpc::StatusCode::PERMISSION_DENIED, "the peer's certificate belongs to another node"});
     }
     auto answer = [id = options_.id, mailbox = options_.loop.mailbox(), delivery = options_.delivery,
-                   with_self = options_.with_self](bool accepted) {
+                   with_self = options_.with_self](env::Admission admission) {
       mailbox->post([=] {
         with_self([&](Connection* self) {
           if (self != nullptr) {
-            self->decided(accepted);
-          } else if (accepted) {
+            self->decided(admission);
+          } else if (admission == env::Admission::accepted) {
             delivery->closed(id);
           }
         });

@@ -60,9 +60,9 @@ class Connection {
   static std::unique_ptr<Connection> await(Options options);
   virtual ~Connection() = default;
 
-  virtual void decided(bool accepted) = 0;  // the shard has accepted or rejected the peer
-  virtual void resume() = 0;                // the shard has caught up
-  virtual void end() = 0;                   // the transport stops
+  virtual void decided(env::Admission admission) = 0;  // the shard has judged the peer
+  virtual void resume() = 0;                           // the shard has caught up
+  virtual void end() = 0;                              // the transport stops, or close()
 };
 
 }  // namespace rift::transport

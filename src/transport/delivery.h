@@ -44,6 +44,9 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   void link_refused(NodeId peer) {
     post([=](env::NetworkEvents& events) { events.link_refused(peer); });
   }
+  void link_expelled(NodeId peer) {
+    post([=](env::NetworkEvents& events) { events.link_expelled(peer); });
+  }
 
  private:
   template <class F>

@@ -210,6 +210,9 @@ class StreamLink final : public Link {
   }
 
   void on_finished(bool) {
+    if (!closing_ && status_.error_code() == grpc::StatusCode::PERMISSION_DENIED &&
+        context_->GetServerTrailingMetadata().count(expelled_key) > 0)
+      options_.delivery->link_expelled(options_.peer);
     stream_.reset();
     context_.reset();
     if (!closing_) {

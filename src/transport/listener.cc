@@ -65,6 +65,10 @@ std::uint16_t Listener::port() const { return acceptor_->port(); }
 
 void Listener::start() { await_next(); }
 
+void Listener::close(env::ConnectionId id) {
+  if (const auto found = connections_.find(id); found != connections_.end()) found->second->end();
+}
+
 void Listener::await_next() {
   if (stopping_) return;
   const env::ConnectionId id(++last_id_);

@@ -37,6 +37,7 @@ class Listener {
   const LaneCounters& counters() const { return counters_; }
 
   void start();  // accepts connections
+  void close(env::ConnectionId id);
   // Ends all connections, then calls on_idle. That also needs shut_down(): it ends the connection
   // that waits for the next peer.
   void stop(std::function<void()> on_idle);

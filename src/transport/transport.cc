@@ -79,6 +79,10 @@ class Transport::Impl {
     return true;
   }
 
+  void close(env::ConnectionId connection) {
+    post([this, connection] { listener_->close(connection); });
+  }
+
   void stop() {
     {
       const Lock lock(mutex_);
@@ -228,6 +232,7 @@ void Transport::set_hello(Bytes hello) { impl_->set_hello(std::move(hello)); }
 void Transport::dial(NodeId peer, const std::string& address) { impl_->dial(peer, address); }
 void Transport::forget(NodeId peer) { impl_->forget(peer); }
 bool Transport::send(NodeId peer, env::Lane lane, Bytes frame) { return impl_->send(peer, lane, std::move(frame)); }
+void Transport::close(env::ConnectionId connection) { impl_->close(connection); }
 void Transport::stop() { impl_->stop(); }
 std::uint16_t Transport::port() const { return impl_->port(); }
 Stats Transport::stats() const { return impl_->stats(); }

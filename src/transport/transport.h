@@ -73,6 +73,7 @@ class Transport final : public env::Network {
   void dial(NodeId peer, const std::string& address) override;
   void forget(NodeId peer) override;
   bool send(NodeId peer, env::Lane lane, Bytes frame) override;
+  void close(env::ConnectionId connection) override;
 
   // Closes all connections and joins the polling thread. Blocks, so do not call it on the shard's
   // thread. No new event begins afterwards, but one may still be running. The shard may go on

@@ -49,11 +49,14 @@ class EventLog final : public env::NetworkEvents {
     bool accepted = false;
     bool closed = false;
   };
-  bool accept(env::ConnectionId connection, env::Lane lane, ByteView hello) override {
+  env::Admission accept(env::ConnectionId connection, env::Lane lane, ByteView hello) override {
     EXPECT_FALSE(incoming.contains(connection)) << "a connection id was used again";
-    incoming[connection] =
-        Incoming{.lane = lane, .hello = std::string(hello), .frames = {}, .accepted = welcome, .closed = false};
-    return welcome;
+    incoming[connection] = Incoming{.lane = lane,
+                                    .hello = std::string(hello),
+                                    .frames = {},
+                                    .accepted = admission == env::Admission::accepted,
+                                    .closed = false};
+    return admission;
   }
   void receive(env::ConnectionId connection, env::Lane lane, Bytes frame) override {
     Incoming& from = incoming[connection];
@@ -76,6 +79,7 @@ class EventLog final : public env::NetworkEvents {
     ++downs;
   }
   void link_refused(NodeId peer) override { refused.push_back(peer); }
+  void link_expelled(NodeId peer) override { expelled_by.insert(peer); }
 
   bool is_up(NodeId peer) const {
     return std::count_if(up.begin(), up.end(), [&](const auto& link) { return link.first == peer; }) ==
@@ -96,8 +100,9 @@ class EventLog final : public env::NetworkEvents {
     }));
   }
 
-  bool welcome = true;  // what accept() returns
+  env::Admission admission = env::Admission::accepted;  // what accept() returns
   std::map<env::ConnectionId, Incoming> incoming;
+  std::set<NodeId> expelled_by;
   std::set<std::pair<NodeId, env::Lane>> up;
   std::vector<NodeId> refused;
   int ups = 0;
@@ -242,16 +247,31 @@ TEST_P(NetworkContract, KeepsThreeNodesApart) {
 }
 
 TEST_P(NetworkContract, TurnsAwayAPeerThatIsNotAcceptedAndTriesAgainUntilItIs) {
-  log(n2).welcome = false;
+  log(n2).admission = env::Admission::refused;
   dial(n1, n2);
   // Each lane tries twice.
   ASSERT_TRUE(world_->run_until([&] { return log(n2).incoming.size() >= 6; }));
   EXPECT_TRUE(log(n1).up.empty());
   EXPECT_FALSE(net(n1).send(n2, Lane::control, Bytes("x")));
   EXPECT_EQ(log(n2).open_connections(), 0u);
-  log(n2).welcome = true;
+  EXPECT_TRUE(log(n1).expelled_by.empty());
+  log(n2).admission = env::Admission::accepted;
   ASSERT_TRUE(world_->run_until([&] { return log(n1).is_up(n2); }));
   EXPECT_EQ(log(n1).downs, 0);
+}
+
+TEST_P(NetworkContract, APeerWhoseConnectionsAreClosedDialsAgainAndLearnsThatItIsExpelled) {
+  connect(n1, n2);
+  log(n2).admission = env::Admission::expelled;
+  for (const auto& [id, from] : log(n2).incoming) {
+    net(n2).close(id);
+    net(n2).close(id);
+  }
+  ASSERT_TRUE(world_->run_until(
+      [&] { return log(n1).expelled_by.contains(n2) && log(n1).up.empty() && log(n2).open_connections() == 0; }));
+  EXPECT_TRUE(log(n1).refused.empty()) << "n2 is not dead";
+  log(n2).admission = env::Admission::accepted;
+  EXPECT_TRUE(world_->run_until([&] { return log(n1).is_up(n2); }));
 }
 
 TEST_P(NetworkContract, SaysANewHelloOnConnectionsOpenedFromThenOn) {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import signal
 from pathlib import Path
 
 import pytest
@@ -55,21 +56,25 @@ def test_a_lost_quorum_is_reported_and_its_recovery_explained(tmp_path: Path) ->
         assert "split brain" in plan[-2] and plan[-1].startswith("Dry run")
 
 
-def test_doctor_finds_missing_replicas_and_a_lost_node_that_serves_again(tmp_path: Path) -> None:
+@pytest.mark.parametrize("absence", ["killed", "paused"])
+def test_doctor_finds_missing_replicas_and_a_lost_node_that_returns_is_expelled(tmp_path: Path, absence: str) -> None:
     with running(tmp_path, 4) as cluster:
         lost = cluster.nodes.pop()
-        rift = cluster.rift.setting(RIFT_ENDPOINTS=f"{lost.address},{cluster.nodes[0].address}")
+        rift = cluster.rift.setting(RIFT_ENDPOINTS=cluster.nodes[0].address)
         rift("keyspace create carts --mode ap")
-        lost.stop(kill=True)
-        rift("members recover --lost n4 --accept-loss")
-        assert "a partition of carts has only 2 of 3 replicas" in rift.attempt("doctor").stdout
-        rift("keyspace rebalance")
-        cluster.await_health()
-        assert "replicas\n" not in rift("doctor")
-        lost.start()
         try:
-            done = rift.attempt("doctor")
-            assert done.returncode == 2 and f"the former member n4 still serves at {lost.address}" in done.stdout
+            lost.stop(kill=True) if absence == "killed" else lost.process.send_signal(signal.SIGSTOP)
+            rift("members recover --lost n4 --accept-loss")
+            assert "a partition of carts has only 2 of 3 replicas" in rift.attempt("doctor").stdout
+            rift("keyspace rebalance")
+            cluster.await_health()
+            assert "replicas\n" not in rift("doctor")
+            lost.start() if absence == "killed" else lost.process.send_signal(signal.SIGCONT)
+            eventually(lambda: "node.expelled" in lost.log.read_text(), "a member expels n4")
+            stale = rift.setting(RIFT_ENDPOINTS=lost.address)
+            assert "this node was expelled" in stale.refused("put --ks carts k lost -c one --via n4")
+            stale("put --ks carts k kept -c one")  # its old map names the members
+            assert rift("get --ks carts k -c all") == "kept\n"
         finally:
             lost.stop(kill=True)
 

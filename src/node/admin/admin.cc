@@ -81,6 +81,10 @@ NodeStatus Node::status_of(ShardLoop::Listing listing) {
   if (ready_ && !map_.catalog())
     status.not_ready_because = why_claimed().value_or(
         "not bootstrapped: run `rift cluster init` with this node, or add it with `rift members add`");
+  if (const NodeId peer = peers_.expelled_by(); peer != NodeId()) {
+    status.ready = false;
+    status.not_ready_because = why_expelled(peer);
+  }
   if (is_gone) {
     status.not_ready_because = fmt::format(
         "this node is leaving the cluster or was removed: stop it once `rift members list` no longer shows {}",

@@ -148,15 +148,22 @@ void Node::on_moved_member(env::ConnectionId connection, NodeId from, const topo
 }
 
 void Node::follow_members() {
-  if (!joins_.offered_map) return peers_.follow(*map_.catalog());
-  topology::Catalog known = *map_.catalog();
-  for (const auto& [node, member] : joins_.offered_map->catalog.members) known.members[node] = member;
-  peers_.follow(known);
+  if (joins_.offered_map) {
+    topology::Catalog known = *map_.catalog();
+    for (const auto& [node, member] : joins_.offered_map->catalog.members) known.members[node] = member;
+    peers_.follow(known);
+  } else {
+    peers_.follow(*map_.catalog());
+  }
+  router_.set_expelled_by(peers_.expelled_by());
 }
 
 Peers::Verdict Node::judge(const wire::Hello& hello) {
   auto verdict = peers_.judge(hello, map_.catalog().get());
-  if (!verdict.peer && joins_.offered_map) verdict = peers_.judge(hello, &joins_.offered_map->catalog);
+  if (verdict.peer || !joins_.offered_map) return verdict;
+  const bool expels = verdict.expels;  // the offered map alone proves nothing
+  verdict = peers_.judge(hello, &joins_.offered_map->catalog);
+  verdict.expels = verdict.expels && expels;
   return verdict;
 }
 

@@ -13,11 +13,11 @@
 
 namespace rift::node {
 
-bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) {
+env::Admission Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) {
   const auto decoded = wire::decode_hello(hello);
   if (!decoded) {
     ++counters_["hellos_malformed"];
-    return false;
+    return env::Admission::refused;
   }
   const bool has_run_before = peers_.start_of(decoded->node, decoded->disk) != 0;
   auto verdict = judge(*decoded);
@@ -29,7 +29,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
       LOG_WARN(env_.log, "node.peer_refused", "rejected a peer connection from {}{}: {}", to_string(decoded->node),
                *times > 1 ? fmt::format(" ({} times since the last report)", *times) : "", verdict.why);
     }
-    return false;
+    return verdict.expels ? env::Admission::expelled : env::Admission::refused;
   }
   if (peers_.bind(connection, lane, *decoded)) on_disconnect(*verdict.peer, lane);
   replicas_.set_older_members(peers_.lacking(wire::Feature::anti_entropy, *map_.catalog()));
@@ -45,7 +45,7 @@ bool Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) 
       turn.put(env::Table::meta, wire::node_meta_key(name), wire::encode_u64(newest));
     });
   }
-  return true;
+  return env::Admission::accepted;
 }
 
 void Node::closed(env::ConnectionId connection) {
@@ -58,6 +58,14 @@ void Node::closed(env::ConnectionId connection) {
 void Node::link_refused(NodeId peer) {
   peers_.set_refusing(peer, true);
   if (peers_.take_death(peer)) on_process_ended(peer);
+}
+
+// The members would never get what this node acknowledges by itself, such as an ap write at ONE.
+void Node::link_expelled(NodeId peer) {
+  if (!peers_.set_expelled_by(peer, true)) return;
+  router_.set_expelled_by(peers_.expelled_by());
+  MARK(env_.recorder, "node.expelled");
+  LOG_WARN(env_.log, "node.expelled", "{}", why_expelled(peer));
 }
 
 // The news queues behind the peer's last messages, which would otherwise make it the leader again.
@@ -88,7 +96,7 @@ void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
   const auto from = peer_of(connection);
   if (!from) {
     ++counters_["frames_unknown_sender"];
-    return;
+    return env_.network.close(connection);  // a live process dials again, and is expelled
   }
   auto decoded = wire::decode_frame(frame);
   if (!decoded) {
@@ -125,6 +133,7 @@ void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
 void Node::link_up(NodeId peer, env::Lane lane) {
   LOG_DEBUG(env_.log, "node.link_up", "to={} lane={}", to_string(peer), static_cast<int>(lane));
   if (lane == env::Lane::control) peers_.set_refusing(peer, false);
+  if (peers_.set_expelled_by(peer, false)) router_.set_expelled_by(peers_.expelled_by());
   if (lane != env::Lane::data) return;
   router_.leader_wait().link_up(peer);
   if (router_.leader_wait().is_active()) loop_.schedule_round();

@@ -80,6 +80,7 @@ void Peers::follow(const topology::Catalog& catalog) {
     if (it == dialled_.end() || it->second != address) env_.network.dial(node, address);
   }
   dialled_ = std::move(wanted);
+  std::erase_if(expelled_by_, [this](NodeId node) { return !dialled_.contains(node); });
 }
 
 bool Peers::bind(env::ConnectionId connection, env::Lane lane, const wire::Hello& hello) {
@@ -121,6 +122,10 @@ void Peers::set_refusing(NodeId peer, bool refuses) {
 bool Peers::take_death(NodeId peer) {
   const auto is_open = [peer](const auto& entry) { return entry.second.peer == peer && !entry.second.is_given_up; };
   return std::ranges::none_of(connections_, is_open) && refusing_.erase(peer) > 0;
+}
+
+bool Peers::set_expelled_by(NodeId peer, bool expels) {
+  return expels ? dialled_.contains(peer) && expelled_by_.insert(peer).second : expelled_by_.erase(peer) > 0;
 }
 
 bool Peers::speaks(env::ConnectionId connection, wire::Feature feature) const {
@@ -215,18 +220,23 @@ Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* c
     return {.peer = std::nullopt,
             .why = "duplicate node id: the peer and this node are both configured as " + to_string(identity_.node)};
   const topology::Member* member = catalog->member(hello.node);
-  if (member == nullptr) return {.peer = std::nullopt, .why = to_string(hello.node) + " is not a member"};
+  // The peer's own map names it. An older map may lack it because it has only just joined.
+  const bool is_former = catalog->epoch > hello.epoch;
+  if (member == nullptr)
+    return {.peer = std::nullopt, .why = to_string(hello.node) + " is not a member", .expels = is_former};
   if (member->state == topology::MemberState::lost) {
     MARK(env_.recorder, "node.lost_disk_refused");
-    return {.peer = std::nullopt,
-            .why = to_string(hello.node) +
-                   " was declared lost in a quorum recovery, and must not rejoin with its old data"};
+    return {
+        .peer = std::nullopt,
+        .why = to_string(hello.node) + " was declared lost in a quorum recovery, and must not rejoin with its old data",
+        .expels = is_former};
   }
   if (member->disk != hello.disk) {
     return {.peer = std::nullopt,
             .why = fmt::format("{0} has a different data directory than the cluster expects; if its old data is lost, "
                                "run `rift members replace {0}`",
-                               to_string(hello.node))};
+                               to_string(hello.node)),
+            .expels = is_former};
   }
   const std::uint64_t known = start_of(hello.node, hello.disk);
   if (!has_seen_start(hello.starts, known)) {
@@ -235,7 +245,8 @@ Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* c
             .why = fmt::format("{0} runs on an outdated or copied data directory: the directory has no record of an "
                                "earlier start of {0} (id {1:x}) that this node has seen. If the newer data is lost, "
                                "start {0} with an empty data directory and run `rift members replace {0}`",
-                               to_string(hello.node), known)};
+                               to_string(hello.node), known),
+            .expels = true};
   }
   const bool raised = hello.starts.front() != known;
   starts_[start_name(hello.node, hello.disk)] = hello.starts.front();

@@ -36,10 +36,12 @@ class Peers {
 
   // If `peer` is empty, the peer is refused, and `why` gives the reason. `raised`: the peer's start
   // is new. The caller must store it, because judge() sets this only once for each start.
+  // `expels`: the refused peer is a former member, or runs on an outdated copy of a member's disk.
   struct Verdict {
     std::optional<NodeId> peer;
     std::string why;
     bool raised = false;
+    bool expels = false;
   };
   // `catalog` is null until this node has a map: then every peer is refused.
   Verdict judge(const wire::Hello& hello, const topology::Catalog* catalog);
@@ -58,6 +60,11 @@ class Peers {
   // True, once, if the peer refuses connections and has closed its own. Nothing more arrives from
   // it then. A peer that still sends is alive, whatever a firewall answers in its name.
   bool take_death(NodeId peer);
+  // Whether the peer expels this node. That lasts until the peer accepts it, or leaves its map.
+  // Returns true if this is news.
+  bool set_expelled_by(NodeId peer, bool expels);
+  // One of the peers that expel this node, or 0.
+  NodeId expelled_by() const { return expelled_by_.empty() ? NodeId() : *expelled_by_.begin(); }
   const Reconnects& reconnects() const { return reconnects_; }
   // The next four answer by the table in wire/protocol.h.
   bool speaks(env::ConnectionId connection, wire::Feature feature) const;  // both ends do
@@ -125,6 +132,7 @@ class Peers {
   };
   std::map<NodeId, Refused> refused_;
   std::set<NodeId> refusing_;
+  std::set<NodeId> expelled_by_;
   Reconnects reconnects_;
 };
 

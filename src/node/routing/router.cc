@@ -48,6 +48,14 @@ Result<void> validate_from(const Origin& origin, const Request& request) {
 
 }  // namespace
 
+std::string why_expelled(NodeId peer) {
+  return fmt::format(
+      "this node was expelled: it was removed, replaced or declared lost, or its data directory is an old copy; stop "
+      "it, "
+      "and see `node.peer_refused` in the log of {}",
+      to_string(peer));
+}
+
 Router::Router(Env& env, const Options& options, ShardLoop& loop, const MapFollower& map)
     : env_(env),
       options_(options),
@@ -150,6 +158,8 @@ void Router::route(Origin origin, Request request) {
                "this node was paused for more than a minute, so the request may be too old to apply safely", "retry"));
     return;
   }
+  if (expelled_by_ != NodeId() && std::holds_alternative<FromSink>(origin))
+    return requests_.answer(origin, refuse_unplaced(request, {Code::not_ready, why_expelled(expelled_by_)}));
   const auto found = find_keyspace(request);
   if (!found) return requests_.answer(origin, refuse_unplaced(request, found.error()));
   const topology::Keyspace& keyspace = **found;

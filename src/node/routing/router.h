@@ -17,6 +17,9 @@
 
 namespace rift::node {
 
+// What clients, the status and the log say of a node that `peer` has expelled.
+std::string why_expelled(NodeId peer);
+
 class Router {
  public:
   Router(Env& env, const Options& options, ShardLoop& loop, const MapFollower& map);
@@ -25,6 +28,8 @@ class Router {
   void start() { has_started_ = true; }
   void stop() { is_stopping_ = true; }
   bool is_stopping() const { return is_stopping_; }
+  // While it is not 0, clients are refused. See Peers::expelled_by().
+  void set_expelled_by(NodeId peer) { expelled_by_ = peer; }
   void set_demanded(std::uint32_t protocol) { demanded_ = protocol; }  // see Peers::demands()
   // It takes each opened txn that needs two phases, and must answer it through on_reply().
   using Coordinate = std::function<void(Request, const topology::Keyspace&)>;
@@ -117,6 +122,7 @@ class Router {
   Coordinate coordinate_;
   bool has_started_ = false;
   bool is_stopping_ = false;
+  NodeId expelled_by_;
   Requests requests_;
   Meter meter_{options_.self, options_.slow_after, env_.log};
   std::map<SinkId, std::unique_ptr<ReplySink>> sinks_;

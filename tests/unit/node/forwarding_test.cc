@@ -219,8 +219,8 @@ TEST(Forwarding, AnAnswerMayBeLostWithTheConnectionThatItTakes) {
   env::NetworkEvents& events = *world.seat().network.events;
   const Bytes hello = wire::encode_hello(world.hello_of(n2));
   const env::ConnectionId control(70), first(71), second(72);
-  ASSERT_TRUE(events.accept(control, env::Lane::control, hello));
-  ASSERT_TRUE(events.accept(first, env::Lane::bulk, hello));
+  ASSERT_EQ(events.accept(control, env::Lane::control, hello), env::Admission::accepted);
+  ASSERT_EQ(events.accept(first, env::Lane::bulk, hello), env::Admission::accepted);
   const auto ask = [&] {
     world.forwarded(n2, in("bank", kit::get("a")));
     return world.last;
@@ -233,7 +233,7 @@ TEST(Forwarding, AnAnswerMayBeLostWithTheConnectionThatItTakes) {
   RequestId request = ask();
   events.closed(control);
   EXPECT_EQ(answer(request), Code::ok) << "it carries no answers";
-  ASSERT_TRUE(events.accept(second, env::Lane::bulk, hello));
+  ASSERT_EQ(events.accept(second, env::Lane::bulk, hello), env::Admission::accepted);
   EXPECT_EQ(answer(request), Code::disconnected) << "n2 has given the first one up";
   request = ask();
   events.closed(first);

@@ -88,6 +88,7 @@ class ManualNetwork final : public env::Network {
   void set_hello(Bytes bytes) override { hello = std::move(bytes); }
   void dial(NodeId peer, const std::string& address) override { dialled[peer] = address; }
   void forget(NodeId peer) override { dialled.erase(peer); }
+  void close(env::ConnectionId) override {}
   bool send(NodeId peer, env::Lane lane, Bytes frame) override {
     if (refuse || (refuse_frame && sent.size() + refused == *refuse_frame)) {
       ++refused;

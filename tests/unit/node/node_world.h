@@ -43,6 +43,7 @@ class Post final : public env::Network {
   void dial(NodeId peer, const std::string& address) override { dialled[peer] = address; }
   void forget(NodeId peer) override { dialled.erase(peer); }
   bool send(NodeId peer, env::Lane lane, Bytes frame) override;
+  void close(env::ConnectionId) override {}
 
   struct Sent {
     NodeId to;

@@ -252,7 +252,8 @@ wire::Hello NodeWorld::hello_of(NodeId peer) const {
 }
 
 bool NodeWorld::say_hello(NodeId, const wire::Hello& hello, env::ConnectionId connection, std::uint32_t n) {
-  return seat(n).network.events->accept(connection, env::Lane::data, wire::encode_hello(hello));
+  return seat(n).network.events->accept(connection, env::Lane::data, wire::encode_hello(hello)) ==
+         env::Admission::accepted;
 }
 
 void NodeWorld::say(NodeId peer, PartitionId partition, Bytes message, std::uint32_t n) {
@@ -317,7 +318,7 @@ std::optional<env::ConnectionId> NodeWorld::connection(NodeId from, NodeId to, e
   const auto key = std::tuple(from, to, lane);
   if (const auto it = connections_.find(key); it != connections_.end()) return it->second;
   const env::ConnectionId id(++last_connection_);
-  if (!seats_.at(to)->network.events->accept(id, lane, hello)) return std::nullopt;
+  if (seats_.at(to)->network.events->accept(id, lane, hello) != env::Admission::accepted) return std::nullopt;
   connections_.emplace(key, id);
   return id;
 }

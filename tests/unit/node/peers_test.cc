@@ -129,6 +129,37 @@ TEST(PeersJudge, RefusesAWipedDisk) {
   EXPECT_EQ(f.known(2), 0u) << "it must not push the true one out";
 }
 
+TEST(PeersJudge, ExpelsOnlyByANewerMap) {
+  PeersFixture f;
+  f.catalog.epoch = MapEpoch(5);
+  f.catalog.members.at(NodeId(3)).state = topology::MemberState::lost;
+  wire::Hello replaced = f.hello();
+  replaced.disk.low += 1;
+  for (wire::Hello hello : {f.hello_of(9), f.hello_of(3), replaced}) {
+    for (const std::uint64_t epoch : {4U, 5U, 6U}) {
+      hello.epoch = MapEpoch(epoch);
+      EXPECT_EQ(f.judge(hello).expels, epoch == 4) << to_string(hello.node) << " at " << epoch;
+    }
+    hello.epoch = MapEpoch(1);
+    hello.cluster.low += 1;
+    EXPECT_FALSE(f.judge(hello).expels) << "another cluster may have taken over the address";
+  }
+  ASSERT_TRUE(f.judge(f.hello()).peer);
+  EXPECT_TRUE(f.judge(f.hello_with({incarnation_of(3, 33)})).expels) << "an old copy of the disk";
+}
+
+TEST(PeersJudge, AnExpulsionEndsWhenThePeerAcceptsOrLeaves) {
+  PeersFixture f;
+  f.peers.follow(f.catalog);
+  EXPECT_FALSE(f.peers.set_expelled_by(NodeId(9), true)) << "a late answer of a peer that has left";
+  for (const std::uint32_t n : {2U, 3U}) EXPECT_TRUE(f.peers.set_expelled_by(NodeId(n), true));
+  f.peers.set_expelled_by(NodeId(2), false);
+  EXPECT_EQ(f.peers.expelled_by(), NodeId(3));
+  f.catalog.members.erase(NodeId(3));
+  f.peers.follow(f.catalog);
+  EXPECT_EQ(f.peers.expelled_by(), NodeId());
+}
+
 // The disk was copied during its third start, and the original has been started again since. The
 // copy must be refused for good, even if the disk was stopped cleanly before it was copied, and
 // however often the copy restarts.
@@ -307,7 +338,7 @@ TEST(PeersOfANode, OnlyAcceptedConnectionsAreHeard) {
   events.closed(env::ConnectionId(71));
   events.receive(env::ConnectionId(71), env::Lane::data, Bytes("after the end"));
   EXPECT_EQ(world.counter("frames_unknown_sender"), 2u);
-  EXPECT_FALSE(events.accept(env::ConnectionId(72), env::Lane::data, "no hello"));
+  EXPECT_EQ(events.accept(env::ConnectionId(72), env::Lane::data, "no hello"), env::Admission::refused);
   EXPECT_EQ(world.counter("hellos_malformed"), 1u);
 }
 
