@@ -5,12 +5,19 @@
 #
 # CMake's own UNITY_BUILD writes absolute paths, so a clone would miss the compiler cache.
 option(RIFT_JOIN "Compile several files of a module as one" ON)
+set(RIFT_SMALL_UNITS "" CACHE STRING "Folders, such as src/cp, whose units are small, so that edits compile fast")
 
 function(rift_join variable name)
   set(files_max 50)
   list(LENGTH ${variable} count)
   if(NOT RIFT_JOIN OR count LESS 2)
     return()
+  endif()
+  list(GET ${variable} 0 first)
+  file(RELATIVE_PATH first "${PROJECT_SOURCE_DIR}" "${first}")
+  string(REGEX MATCH "^[^/]+/[^/]+" folder "${first}")
+  if(folder IN_LIST RIFT_SMALL_UNITS)
+    set(files_max 4)
   endif()
   math(EXPR parts "(${count} + ${files_max} - 1) / ${files_max}")
   set(position 0)

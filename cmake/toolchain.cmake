@@ -16,7 +16,7 @@ endif()
 find_program(RIFT_CCACHE ccache)
 if(RIFT_CCACHE)
   # With these settings, ccache caches units that use a precompiled header, and a clone in another
-  # folder finds what this one has compiled. In depend mode, a miss does not run the preprocessor twice.
+  # folder finds what this one has compiled. In depend mode, a miss preprocesses only once.
   set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_SLOPPINESS=pch_defines,time_macros" CCACHE_DEPEND=1
       "CCACHE_BASEDIR=${CMAKE_SOURCE_DIR}" CCACHE_NOHASHDIR=1 "${RIFT_CCACHE}")
 endif()
