@@ -65,7 +65,8 @@ fault::Geography Network::geography() const {
 }
 
 Result<Cut> Network::cut(const Groups& groups, CutKind kind) {
-  if (groups.size() < 2) return rift::fail(Code::invalid, "a cut needs two groups, as in: n1,n2 / n3,n4,n5");
+  if (groups.size() < 2)
+    return rift::fail(Code::invalid, "a cut needs two groups, as in: n1,n2 / n3,n4,n5 or eu / us,asia");
   std::set<NodeId> seen;
   for (const auto& group : groups) {
     for (const NodeId node : group) {

@@ -123,8 +123,23 @@ def test_a_failed_comparison_reads_the_same_for_cas_and_txn(client: riftkv.Clien
                   lambda: bank.txn().if_version("c", seen.version).put("c", "9").commit()):
         with pytest.raises(ConditionFailed) as failed:
             write()
-        assert str(failed.value) == "not_done (condition_failed): the condition did not hold"
+        assert str(failed.value).startswith("not_done (condition_failed): the condition did not hold")
         assert failed.value.current == [bank.get("c")]
+
+
+def test_a_failed_transaction_names_the_key_of_its_false_condition(client: riftkv.Client) -> None:
+    bank = client.keyspace("bank")
+    bank.put_all({"true": "1", "false": "1"})
+    stale = bank.get("false")
+    bank.put("false", "2")
+
+    def true():
+        return bank.txn().if_unchanged(bank.get("true")).if_equals("true", "1").if_exists("true").if_absent("nothing")
+    for txn in (true().if_unchanged(stale), true().if_equals("false", "1"), true().if_absent("false")):
+        with pytest.raises(ConditionFailed, match="on the key b'false'$"):
+            txn.commit()
+    with pytest.raises(ConditionFailed, match="on the key b'missing'$"):
+        true().if_exists("missing").commit()
 
 
 def test_a_transaction_tells_what_its_steps_have_left(client: riftkv.Client) -> None:

@@ -93,7 +93,7 @@ export function centresOf(regions) {
 }
 
 /**
- * Otherwise the continents would show a region in a place where it is not.
+ * Whether every region is drawn at its real place. Only then may the map show the continents.
  * @param {Region[]} regions
  */
 export const areAllAtHome = (regions) => centresOf(regions).every((centre, i) => centre === homeOf(regions[i]));

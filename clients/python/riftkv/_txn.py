@@ -122,6 +122,21 @@ def _items_of(txn: kv.TxnOperation, reply: kv.Reply) -> list[kv.Item]:
     return [placed[place] for place in range(len(steps))]
 
 
+def _holds(condition: kv.Condition, item: kv.Item) -> bool:
+    kind = condition.WhichOneof("kind")
+    if kind == "absent" or not item.found:
+        return kind == "absent" and not item.found
+    found = {"version": item.version.modify_revision, "created": item.version.create_revision, "value": item.value}
+    return kind not in found or bool(found[kind] == getattr(condition, kind))
+
+
+def _false_condition(txn: kv.TxnOperation, reply: kv.Reply) -> str:
+    """Names the key of the first condition that failed. A duplicate may lack the values."""
+    items = {} if reply.receipt.duplicate else {item.key: item for item in reply.results.items}
+    return next((f"it failed on the key {compare.key!r}" for compare in txn.compares
+                 if compare.key in items and not _holds(compare.condition, items[compare.key])), "")
+
+
 def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
     # Without a get of its own, only the gets of the compared keys can have read too much. They run
     # when a condition has failed.
@@ -131,7 +146,7 @@ def committed(txn: kv.TxnOperation, reply: kv.Reply) -> Committed:
         raise failure_of(reply)
     receipt = Receipt._of(reply.receipt)
     if not reply.results.succeeded:
-        failure = ConditionFailed("condition_failed", "the condition did not hold")
+        failure = ConditionFailed("condition_failed", "the condition did not hold", _false_condition(txn, reply))
         failure.current = [Item._of(item.key, item, receipt) for item in reply.results.items]
         raise failure
     items = _items_of(txn, reply)

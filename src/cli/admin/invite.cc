@@ -99,7 +99,10 @@ void add_invite(CLI::App& app, Context& context) {
                                                        .example = " n2 > n2.token",
                                                        .help = "Print a join token for another machine",
                                                        .run = invite_machine});
-  invite_it->add_option("node", invited->word, "ID of the new node, such as n2")->required();
+  invite_it
+      ->add_option("node", invited->word,
+                   "ID of the new node, such as n2; reusing the ID of a lost node makes its key valid again")
+      ->required();
   invite_it
       ->add_option("--host", invited->hosts,
                    "Host names and IP addresses of the new node that Redis clients and Prometheus will connect to")
