@@ -10,7 +10,7 @@ namespace rift::admin {
 
 struct Diagnosis {
   enum class Severity : std::uint8_t { ok, warning, problem };
-  // ports, network, clocks, disks, limits, versions, certificates, data or regions
+  // ports, network, clocks, disks, limits, versions, certificates, data, regions or endpoints
   std::string topic;
   Severity severity = Severity::ok;
   std::string cause;

@@ -89,6 +89,16 @@ Result<topology::Catalog> ask_any(const std::vector<std::string>& endpoints, Ask
   return last;
 }
 
+// A former member that left in order has handed over its data, and knows that it left.
+Result<void> check_was_not_lost(NodeId node, const topology::Catalog& map, const std::string& address) {
+  const topology::Catalog own = TRY(AdminClient(address).catalog());
+  const topology::Member* self = own.member(node);
+  if (own.epoch >= map.epoch || self == nullptr || self->state == topology::MemberState::leaving) return {};
+  return rift::fail(Code::invalid, fmt::format("{} was declared lost, and its old data could revive deleted keys; "
+                                               "start it with an empty data directory, then add it",
+                                               to_string(node)));
+}
+
 }  // namespace
 
 Result<void> check_identity(const NodeIdentity& identity, const topology::Member& member, const ClusterId& cluster) {
@@ -170,6 +180,8 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
     return rift::fail(Code::invalid,
                       fmt::format("{} at {} belongs to another cluster, {}", to_string(newcomer.identity.node), address,
                                   to_string(newcomer.identity.cluster)));
+  if (known == nullptr && !newcomer.identity.cluster.is_zero())
+    TRY(check_was_not_lost(newcomer.identity.node, map, address));
   TRY(check_can_read(map, address));
   return admit({.kind = MemberChange::Kind::add,
                 .member = {.node = newcomer.identity.node,

@@ -13,7 +13,7 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import Any, Callable, Iterator, TypeVar
+from typing import Any, Callable, Iterator, Sequence, TypeVar
 
 import jsonschema
 
@@ -97,9 +97,10 @@ class Node:
         self.settings = {"id": str(number), "data": str(self.data), "http": "127.0.0.1:0", **settings}
         self.process: subprocess.Popen[str] | None = None
 
-    def start(self, program: Path = RIFT) -> None:
+    def start(self, program: Path = RIFT, options: Sequence[str] = ()) -> None:
         """A later start has the ports of the first."""
         words = [word for key, value in self.settings.items() for word in ("--set", f"node.{key}={value}")]
+        words += options
         with self.log.open("a") as log:
             self.process = subprocess.Popen([str(program), "serve", *words], stdout=subprocess.PIPE, stderr=log, text=True)
         assert self.process.stdout is not None

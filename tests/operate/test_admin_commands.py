@@ -75,6 +75,21 @@ def test_doctor_finds_missing_replicas_and_a_lost_node_that_returns_is_expelled(
             assert "this node was expelled" in stale.refused("put --ks carts k lost -c one --via n4")
             stale("put --ks carts k kept -c one")  # its old map names the members
             assert rift("get --ks carts k -c all") == "kept\n"
+            assert "start it with an empty data directory" in rift.refused(f"members add {lost.address}")
+        finally:
+            lost.stop(kill=True)
+
+
+def test_doctor_finds_a_lost_node_that_reaches_no_member(tmp_path: Path) -> None:
+    with running(tmp_path, 3) as cluster:
+        lost = cluster.nodes.pop()
+        rift = cluster.rift.setting(RIFT_ENDPOINTS=f"{lost.address},{cluster.nodes[0].address}")
+        lost.stop(kill=True)
+        rift("members recover --lost n3 --accept-loss")
+        lost.start(options=[f"--set=dial.{peer}={lost.address}" for peer in ("n1", "n2")])  # no port for peers
+        try:
+            done = rift.attempt("doctor")
+            assert done.returncode == 2 and f"the former member n3 still serves at {lost.address}" in done.stdout
         finally:
             lost.stop(kill=True)
 

@@ -67,6 +67,21 @@ TEST(Expel, LostNodesRefuseClientsOnceTheyReachAMember) {
   }
 }
 
+TEST(Expel, ARemovedNodeThatIsAddedAgainServes) {
+  World world(1);
+  Cluster cluster(world, Cluster::Options());
+  MUST(cluster.found());
+  Administrator administrator(cluster, [] { return std::vector{NodeId(1), NodeId(2)}; });
+  const NodeId removed(5);
+  administrator.remove(removed, [&] { world.after(5s, [&] { administrator.forget(removed, [] {}); }); });
+  world.run_for(10s);
+  ASSERT_TRUE(world.recorder().marks().contains("node.expelled"));
+  cluster.node(NodeId(4)).crash(SimDisk::Crash::kill);
+  administrator.add(removed, [] {});
+  world.run_for(10s);
+  EXPECT_TRUE(cluster.status(removed).ready) << cluster.status(removed).not_ready_because;
+}
+
 // n3 gets the map that adds n4 last.
 TEST(Expel, AMemberWithAnOlderMapDoesNotExpelANewNode) {
   World world(1);

@@ -1,10 +1,13 @@
 // `rift doctor`: examines a running cluster, and names the cause and the remedy of each trouble.
+#include <algorithm>
 #include <array>
+#include <iterator>
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
 #include "admin/diagnosis.h"
+#include "admin/outsiders.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
@@ -15,17 +18,23 @@ namespace rift::cli {
 namespace {
 
 Exit examine_cluster(const Context& context, const Target& target) {
-  const auto survey = wait_for(context.format, "the nodes",
-                               [&]() -> Result<admin::Survey> { return fresh_survey(TRY(endpoints_of(target))); });
+  std::vector<admin::Diagnosis> diagnoses;
+  const auto survey = wait_for(context.format, "the nodes", [&]() -> Result<admin::Survey> {
+    const auto endpoints = TRY(endpoints_of(target));
+    admin::Survey seen = TRY(fresh_survey(endpoints));
+    diagnoses = admin::diagnose_outsiders(endpoints, seen.catalog);
+    return seen;
+  });
   if (!survey) return show_connect_error(context, target, survey.error());
   for (const auto& [node, reply] : survey->nodes) {
     if (!reply && reply.error().code == Code::denied)
       return show_error(context.format, {Code::denied, to_string(node) + ": " + reply.error().detail});
   }
+  std::ranges::move(admin::diagnose(*survey), std::back_inserter(diagnoses));
   constexpr std::array severities = {"ok", "warning", "problem"};
   auto findings = nlohmann::ordered_json::array();
   bool has_problem = false;
-  for (const admin::Diagnosis& found : admin::diagnose(*survey)) {
+  for (const admin::Diagnosis& found : diagnoses) {
     const char* severity = severities.at(static_cast<std::size_t>(found.severity));
     has_problem = has_problem || found.severity == admin::Diagnosis::Severity::problem;
     findings.push_back(

@@ -185,6 +185,8 @@ void Node::change_users(topology::UserChange change, Done<topology::Catalog> don
 }
 
 void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
+  if (const NodeId peer = peers_.expelled_by(); peer != NodeId())
+    return done(fail(Code::not_ready, why_expelled(peer)));
   try_change(std::make_shared<CatalogAttempt>(CatalogAttempt{.change = std::move(change),
                                                              .done = std::move(done),
                                                              .attempts = 0,

@@ -125,7 +125,10 @@ bool Peers::take_death(NodeId peer) {
 }
 
 bool Peers::set_expelled_by(NodeId peer, bool expels) {
-  return expels ? dialled_.contains(peer) && expelled_by_.insert(peer).second : expelled_by_.erase(peer) > 0;
+  if (expels) return dialled_.contains(peer) && expelled_by_.insert(peer).second;
+  if (!expelled_by_.contains(peer)) return false;
+  expelled_by_.clear();  // the others may be down, and repeat it if it still holds
+  return true;
 }
 
 bool Peers::speaks(env::ConnectionId connection, wire::Feature feature) const {
@@ -220,8 +223,8 @@ Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* c
     return {.peer = std::nullopt,
             .why = "duplicate node id: the peer and this node are both configured as " + to_string(identity_.node)};
   const topology::Member* member = catalog->member(hello.node);
-  // The peer's own map names it. An older map may lack it because it has only just joined.
-  const bool is_former = catalog->epoch > hello.epoch;
+  // A map older than the peer's may lack it because it has only just joined.
+  const bool is_former = catalog->epoch >= hello.epoch;
   if (member == nullptr)
     return {.peer = std::nullopt, .why = to_string(hello.node) + " is not a member", .expels = is_former};
   if (member->state == topology::MemberState::lost) {

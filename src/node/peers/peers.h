@@ -60,8 +60,8 @@ class Peers {
   // True, once, if the peer refuses connections and has closed its own. Nothing more arrives from
   // it then. A peer that still sends is alive, whatever a firewall answers in its name.
   bool take_death(NodeId peer);
-  // Whether the peer expels this node. That lasts until the peer accepts it, or leaves its map.
-  // Returns true if this is news.
+  // Whether the peer expels this node. That lasts until one of those peers accepts it, or all have
+  // left its map. Returns true if this is news.
   bool set_expelled_by(NodeId peer, bool expels);
   // One of the peers that expel this node, or 0.
   NodeId expelled_by() const { return expelled_by_.empty() ? NodeId() : *expelled_by_.begin(); }

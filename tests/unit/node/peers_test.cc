@@ -129,7 +129,7 @@ TEST(PeersJudge, RefusesAWipedDisk) {
   EXPECT_EQ(f.known(2), 0u) << "it must not push the true one out";
 }
 
-TEST(PeersJudge, ExpelsOnlyByANewerMap) {
+TEST(PeersJudge, DoesNotExpelByAnOlderMap) {
   PeersFixture f;
   f.catalog.epoch = MapEpoch(5);
   f.catalog.members.at(NodeId(3)).state = topology::MemberState::lost;
@@ -138,7 +138,7 @@ TEST(PeersJudge, ExpelsOnlyByANewerMap) {
   for (wire::Hello hello : {f.hello_of(9), f.hello_of(3), replaced}) {
     for (const std::uint64_t epoch : {4U, 5U, 6U}) {
       hello.epoch = MapEpoch(epoch);
-      EXPECT_EQ(f.judge(hello).expels, epoch == 4) << to_string(hello.node) << " at " << epoch;
+      EXPECT_EQ(f.judge(hello).expels, epoch <= 5) << to_string(hello.node) << " at " << epoch;
     }
     hello.epoch = MapEpoch(1);
     hello.cluster.low += 1;
@@ -154,7 +154,10 @@ TEST(PeersJudge, AnExpulsionEndsWhenThePeerAcceptsOrLeaves) {
   EXPECT_FALSE(f.peers.set_expelled_by(NodeId(9), true)) << "a late answer of a peer that has left";
   for (const std::uint32_t n : {2U, 3U}) EXPECT_TRUE(f.peers.set_expelled_by(NodeId(n), true));
   f.peers.set_expelled_by(NodeId(2), false);
-  EXPECT_EQ(f.peers.expelled_by(), NodeId(3));
+  EXPECT_EQ(f.peers.expelled_by(), NodeId()) << "n3 may be down";
+  f.peers.set_expelled_by(NodeId(3), true);
+  f.peers.set_expelled_by(NodeId(2), false);
+  EXPECT_EQ(f.peers.expelled_by(), NodeId(3)) << "n2 may be lost too";
   f.catalog.members.erase(NodeId(3));
   f.peers.follow(f.catalog);
   EXPECT_EQ(f.peers.expelled_by(), NodeId());
