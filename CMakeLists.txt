@@ -63,7 +63,7 @@ rift_module(cluster      COLD DIR cluster DEPS env PRIVATE rift_asio nlohmann_js
 rift_module(backup       COLD HOT layer_file records
                          DEPS topology causal rows kv wire ap caller client PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_fault  DIR chaos/fault)
-rift_module(chaos_check  DIR chaos/check DEPS history chaos_fault)
+rift_module(chaos_check  WARM DIR chaos/check DEPS history chaos_fault)
 rift_module(chaos_load   DIR chaos/load DEPS topology kv caller history)
 rift_module(chaos_experiment COLD DIR chaos/experiment
                          DEPS topology kv caller history chaos_check chaos_fault chaos_load
@@ -73,7 +73,7 @@ rift_module(chaos_report COLD DIR chaos/report
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_search COLD DIR chaos/search DEPS chaos_check chaos_experiment)
 rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller chaos_fault)
-rift_module(chaos_run    DIR chaos/run
+rift_module(chaos_run    WARM DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                               chaos_experiment)
 rift_module(chaos_storm  COLD DIR chaos/storm
@@ -81,7 +81,7 @@ rift_module(chaos_storm  COLD DIR chaos/storm
                               chaos_run)
 rift_module(chaos_record COLD DIR chaos/record
                          DEPS topology access history redis rpc client chaos_check PRIVATE rift_asio rift_proto_stubs)
-rift_module(chaos_live   DIR chaos/live
+rift_module(chaos_live   WARM DIR chaos/live
                          DEPS env topology kv client history admin cluster chaos_load chaos_check chaos_fault chaos_experiment
                               chaos_record
                          PRIVATE rift_asio rift_hiredis nlohmann_json::nlohmann_json)

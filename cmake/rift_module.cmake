@@ -1,9 +1,9 @@
-# rift_module(NAME [COLD [HOT file...]] [DIR folder] [DEPS module...] [PUBLIC target...] [PRIVATE target...])
+# rift_module(NAME [WARM | COLD [HOT file...]] [DIR folder] [DEPS module...] [PUBLIC target...] [PRIVATE target...])
 #
 # A module is a static library rift_NAME (alias rift::NAME) from the .cc files under DIR (default:
 # src/NAME). DEPS are the modules whose headers it includes. PRIVATE are third-party targets that only
 # its .cc files may include. A COLD module is on no path whose speed matters, and is hardly optimized,
-# except for its HOT files.
+# except for its HOT files. A WARM one is on no path of a node or client, and gets -O1.
 #
 # Each module also gets a link test: the whole archive, linked against its declared dependencies and
 # an empty main(). An undeclared module is an undefined symbol there.
@@ -47,7 +47,7 @@ function(rift_module_part name sources_variable chosen_variable)
 endfunction()
 
 function(rift_module name)
-  cmake_parse_arguments(MODULE "COLD" "DIR" "HOT;DEPS;PUBLIC;PRIVATE" ${ARGN})
+  cmake_parse_arguments(MODULE "COLD;WARM" "DIR" "HOT;DEPS;PUBLIC;PRIVATE" ${ARGN})
   if(NOT MODULE_DIR)
     set(MODULE_DIR "src/${name}")
   endif()
@@ -74,6 +74,8 @@ function(rift_module name)
   target_include_directories(rift_${name} PUBLIC "${CMAKE_SOURCE_DIR}/src" "${CMAKE_SOURCE_DIR}")
   if(MODULE_COLD)
     target_compile_options(rift_${name} PRIVATE ${rift_cold})
+  elseif(MODULE_WARM)
+    target_compile_options(rift_${name} PRIVATE $<$<CONFIG:Release>:-O1>)
   endif()
   if(MODULE_COLD AND RIFT_JOIN)  # the debug preset has one level for both
     target_precompile_headers(rift_${name} REUSE_FROM rift_cold_pch)
