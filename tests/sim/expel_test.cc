@@ -24,7 +24,7 @@ void lose_two_nodes_that_return(std::uint64_t seed, Absence absence) {
     Response answer;
     store.submit({.client = node.value(),
                   .node = node,
-                  .request = {.keyspace = "carts", .verb = Verb::put, .key = "k", .level = Level::one}},
+                  .request = {.keyspace = "carts", .verb = Verb::put, .level = Level::one, .key = "k"}},
                  [&](const Response& response, Time) { answer = response; });
     world.run_for(3s);
     return answer;
