@@ -1,6 +1,7 @@
 // The part of Members that handles nodes lost for good: what is left, and how to continue from it.
 #include <algorithm>
 #include <set>
+#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -9,6 +10,7 @@
 
 #include "admin/members.h"
 #include "base/node_list.h"
+#include "base/steady.h"
 #include "health/replica_state.h"
 #include "topology/owners.h"
 #include "topology/regions.h"
@@ -18,6 +20,8 @@ namespace {
 
 // Includes an election before the map can change.
 constexpr auto recovery_limit = std::chrono::seconds(15);
+constexpr auto step_down_limit = std::chrono::seconds(10);
+constexpr auto step_down_poll = std::chrono::milliseconds(100);
 
 using Nodes = std::vector<NodeId>;
 
@@ -343,6 +347,20 @@ void note_members_that_stay(const Survey& survey, LossPlan& plan) {
   }
 }
 
+// The survivor refuses to recover `_system` while it knows a leader. A leader that has only just
+// lost its quorum steps down after an election timeout.
+void await_step_down(const std::string& survivor) {
+  const auto is_led = [](const ReplicaStatus& replica) {
+    return replica.partition == topology::system_partition && replica.leader != NodeId();
+  };
+  AdminClient admin(survivor);
+  for (const Time end = steady_now() + step_down_limit; steady_now() < end;) {
+    const auto reply = admin.status();
+    if (!reply || std::ranges::none_of(reply->status.replicas, is_led)) return;
+    std::this_thread::sleep_for(step_down_poll);
+  }
+}
+
 }  // namespace
 
 Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
@@ -385,6 +403,7 @@ Result<topology::Catalog> Members::accept(const LossPlan& plan) const {
   const topology::Catalog map = TRY(catalog());
   const topology::Member* member = map.member(survivor->second);
   if (member == nullptr) return rift::fail(Code::invalid, to_string(survivor->second) + " is no longer a member");
+  if (!plan.loss.lost.empty()) await_step_down(member->client_address);
   return AdminClient(member->client_address, recovery_limit).recover(plan.loss);
 }
 

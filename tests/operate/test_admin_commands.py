@@ -56,6 +56,17 @@ def test_a_lost_quorum_is_reported_and_its_recovery_explained(tmp_path: Path) ->
         assert "split brain" in plan[-2] and plan[-1].startswith("Dry run")
 
 
+def test_a_recovery_waits_until_a_leader_without_quorum_has_stepped_down(tmp_path: Path) -> None:
+    with running(tmp_path, 2) as cluster:
+        cluster.await_health()
+        leader = next(node["node"] for node in cluster.rift.json("status")["nodes"]
+                      for replica in node["replicas"] if replica["role"] == "leader")
+        rift = cluster.rift.setting(RIFT_ENDPOINTS=cluster.nodes[leader - 1].address)
+        cluster.nodes[2 - leader].stop(kill=True)
+        rift(f"members recover --lost n{3 - leader} --accept-loss")
+        rift("keyspace create bank --mode cp")
+
+
 @pytest.mark.parametrize("absence", ["killed", "paused"])
 def test_doctor_finds_missing_replicas_and_a_lost_node_that_returns_is_expelled(tmp_path: Path, absence: str) -> None:
     with running(tmp_path, 4) as cluster:
