@@ -20,7 +20,7 @@ target_link_libraries(micro PRIVATE rift_node rift_engine rift_caller rift_kit r
 # The tests only keep them working: they judge no speed.
 rift_entry(e2e.micro_benchmarks COMMAND micro --benchmark_min_time=0.01 NEEDS micro BUSY)
 if(NOT RIFT_SANITIZE)
-  rift_pytest(e2e.bench_tools "${CMAKE_SOURCE_DIR}/tests/checks/test_benchmarks.py" SECONDS 15 NEEDS rift)
+  rift_pytest(e2e.bench_tools "${CMAKE_SOURCE_DIR}/tests/checks/test_benchmarks.py" SECONDS 15 LONG NEEDS rift)
 endif()
 rift_entry(e2e.bench_compare COMMAND "${CMAKE_SOURCE_DIR}/scripts/bench_compare" --rift $<TARGET_FILE:rift> --rounds 1
            --seconds 0.4 --no-thresholds --only "^(rift|empty|rocksdb) (get_unary|ap16_put_pipe|put_pipe)$" NEEDS floors rift)

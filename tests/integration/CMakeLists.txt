@@ -30,7 +30,8 @@ set(timed_in_moved "Named.ANodeWhoseNameLeads*")
 set(timed_in_redis_experiment "RedisExperiment.ASplitGives*")
 set(timed_in_story "Story.ASplitOfFive*")
 # These have a second entry, NAME.long.
-set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterServes*:Chaos.OrdinaryExperiments*")
+set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterServes*:Chaos.OrdinaryExperiments*:Chaos.TheSameFile*")
+set(options_of_redis_experiment_timed LONG)
 
 # These measure memory, disk space, open files or times, which a sanitizer would falsify.
 set(only_without_sanitizer trial far expiry lost_store folders crowd address moved burst full_disk)
@@ -45,7 +46,8 @@ foreach(file IN LISTS files)
   endif()
   rift_test_file(${entry} integration_test ${file} "--gtest_filter=-${timed_in_${name}}:${long_in_${name}}" ${options_of_${name}})
   if(timed_in_${name})
-    rift_test_file(${entry}.timed integration_test ${file} "--gtest_filter=${timed_in_${name}}" ALONE)
+    rift_test_file(${entry}.timed integration_test ${file} "--gtest_filter=${timed_in_${name}}" ALONE
+                   ${options_of_${name}_timed})
   endif()
   if(long_in_${name})
     rift_test_file(${entry}.long integration_test ${file} "--gtest_filter=${long_in_${name}}" LONG)

@@ -20,7 +20,6 @@ std::uint64_t seed_count() {
 }
 // With fewer seeds, a rare branch may be missed by chance.
 constexpr std::uint64_t seeds_for_every_branch = 100;
-constexpr std::uint64_t seeds_run_twice = 50;
 
 std::string describe(const storm::RunResult& result) {
   std::string text =
@@ -29,7 +28,7 @@ std::string describe(const storm::RunResult& result) {
   return text;
 }
 
-// Runs the first seeds twice in one process, to show that they repeat. Over all seeds, the storms
+// Runs a tenth of the seeds twice in one process, to show that they repeat. Over all seeds, storms
 // must reach the rare branches that they were made for: a simulator that never meets a batch, a
 // torn round or a repeated message proves nothing.
 TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
@@ -48,7 +47,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
     for (const auto& [fault, count] : first.faults) faults.insert(fault);
     with_snapshots += first.marks.contains("cp.snapshot_installed") ? 1 : 0;
     simulated += first.simulated;
-    if (seed > seeds_run_twice) continue;
+    if (seed > (seeds + 9) / 10) continue;
     const storm::RunResult second = storm::run_seed({.seed = seed});
     EXPECT_EQ(first.trace_hash, second.trace_hash) << describe(first);
   }

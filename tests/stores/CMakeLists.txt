@@ -1,7 +1,7 @@
 # Experiments on other stores. stores.go also installs etcd; the nightly tests need
 # `scripts/setup --stores`.
 if(NOT RIFT_SANITIZE)
-  rift_pytest(stores.stage test_stage.py SECONDS 60)
+  rift_pytest(stores.stage test_stage.py SECONDS 60 LONG)
   rift_pytest(stores.application test_application.py SECONDS 20)
   rift_pytest(stores.sweep test_sweep.py SECONDS 15)
   rift_pytest(stores.packets "test_packets.py;-k;not demo" SECONDS 45)
