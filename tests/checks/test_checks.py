@@ -66,7 +66,7 @@ def test_successive_commits_get_every_part(repository: Repository) -> None:
 ])
 def test_the_last_lines_name_what_ran(repository: Repository, tests: str, part: str, code: int, line: str) -> None:
     repository.write(".ci/parts", f"first false\nmine {part}\nlast false\n")
-    for name, text in {"test": tests, "lint": "", "actionlint": ""}.items():
+    for name, text in {"test": tests, "lint": "", "python": "", "actionlint": ""}.items():
         repository.script(f"scripts/{name}", text)
     done = repository.run(f"RIFT_SLOT_SECONDS={1 if 'sleep' in part else 600} sh .ci/run")
     summary = done.stdout.partition("== summary")[2]
