@@ -40,9 +40,6 @@ function(rift_entry name)
   if(NOT T_TIMEOUT)
     set(T_TIMEOUT 900)  # only there to end what hangs
   endif()
-  if(T_BUSY)  # it may hardly run until the other tests have ended
-    math(EXPR T_TIMEOUT "${T_TIMEOUT} * 3")
-  endif()
   if(RIFT_SANITIZE)
     math(EXPR T_TIMEOUT "${T_TIMEOUT} * 4")
   endif()

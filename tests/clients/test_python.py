@@ -118,12 +118,13 @@ def test_a_failed_comparison_reads_the_same_for_cas_and_txn(client: riftkv.Clien
     bank.put("c", "1")
     seen = bank.get("c")
     assert bank.add("c", 1) == 2
-    for write in (lambda: bank.cas(seen, "9"), lambda: bank.put_if_absent("c", "9"),
-                  lambda: bank.txn().if_unchanged(seen).put("c", "9").commit(),
-                  lambda: bank.txn().if_version("c", seen.version).put("c", "9").commit()):
+    named = "; it failed on the key b'c'"
+    for write, hint in ((lambda: bank.cas(seen, "9"), ""), (lambda: bank.put_if_absent("c", "9"), ""),
+                        (lambda: bank.txn().if_unchanged(seen).put("c", "9").commit(), named),
+                        (lambda: bank.txn().if_version("c", seen.version).put("c", "9").commit(), named)):
         with pytest.raises(ConditionFailed) as failed:
             write()
-        assert str(failed.value).startswith("not_done (condition_failed): the condition did not hold")
+        assert str(failed.value) == "not_done (condition_failed): the condition did not hold" + hint
         assert failed.value.current == [bank.get("c")]
 
 

@@ -97,7 +97,8 @@ def test_doctor_finds_a_lost_node_that_reaches_no_member(tmp_path: Path) -> None
         rift = cluster.rift.setting(RIFT_ENDPOINTS=f"{lost.address},{cluster.nodes[0].address}")
         lost.stop(kill=True)
         rift("members recover --lost n3 --accept-loss")
-        lost.start(options=[f"--set=dial.{peer}={lost.address}" for peer in ("n1", "n2")])  # no port for peers
+        # It dials its own client port instead of the members.
+        lost.start(options=[f"--set=dial.{peer}={lost.address}" for peer in ("n1", "n2")])
         try:
             done = rift.attempt("doctor")
             assert done.returncode == 2 and f"the former member n3 still serves at {lost.address}" in done.stdout
