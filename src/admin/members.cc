@@ -206,6 +206,10 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
                       to_string(node) + " still runs with the same data directory, so there is nothing to replace");
   if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != map.cluster)
     return rift::fail(Code::invalid, fmt::format("the node at {} belongs to another cluster", address));
+  if (!newcomer.identity.cluster.is_zero())
+    return rift::fail(Code::invalid, fmt::format("{} runs with an earlier data directory, which could revive deleted "
+                                                 "keys; start it with an empty one, then replace it",
+                                                 to_string(node)));
   TRY(check_can_read(map, address));
   const topology::Member renewed{.node = node,
                                  .client_address = newcomer.client_address,

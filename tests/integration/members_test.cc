@@ -39,6 +39,10 @@ class Grown : public testing::Test {
     const auto told = status(from);
     return told && std::count(told->reachable.begin(), told->reachable.end(), node) == 1;
   }
+  bool is_expelled(NodeId node) {
+    const auto told = status(node);
+    return told && !told->ready && told->not_ready_because.starts_with("this node was expelled");
+  }
   std::string why(const std::string& keyspace) {
     const auto survey = members.survey();
     return survey ? health::what_can_fail(*survey, *survey->catalog.find(keyspace)) : survey.error().detail;
@@ -131,7 +135,8 @@ TEST_F(Grown, TheDiskWithTheOnlyCopyIsReplacedWhenTheLossIsAccepted) {
   nodes.create({.name = "carts", .mode = Mode::ap, .copies = 1, .partitions = 3});
   nodes.create({.name = "bank", .mode = Mode::cp, .copies = 1, .partitions = 3});
   ASSERT_TRUE(nodes.supervisor().kill(n3));
-  std::filesystem::remove_all(nodes.data(n3));
+  const std::string old_disk = nodes.folder().path() + "/old";
+  std::filesystem::rename(nodes.data(n3), old_disk);
   ASSERT_TRUE(nodes.supervisor().start(n3));
   std::vector<std::string> command = {"members", "replace", "n3", "--endpoints", nodes.node(n1).listen};
   const test::Program rift(nodes.folder());
@@ -148,6 +153,16 @@ TEST_F(Grown, TheDiskWithTheOnlyCopyIsReplacedWhenTheLossIsAccepted) {
   EXPECT_EQ(accepted.exit, 0) << accepted.err;
   EXPECT_TRUE(eventually([&] { return why("carts").find("1 of 1 replicas available") != std::string::npos; }))
       << why("carts");
+
+  // The old disk turns up again.
+  ASSERT_TRUE(nodes.supervisor().kill(n3));
+  std::filesystem::remove_all(nodes.data(n3));
+  std::filesystem::rename(old_disk, nodes.data(n3));
+  ASSERT_TRUE(nodes.supervisor().start(n3));
+  EXPECT_TRUE(eventually([&] { return is_expelled(n3); }));
+  const auto again = rift.run(command);
+  EXPECT_EQ(again.exit, 2) << again.out;
+  EXPECT_THAT(again.err, testing::HasSubstr("n3 runs with an earlier data directory"));
 }
 
 // A backup of a stopped node's disk is restored later. The copy lacks votes and writes that the
@@ -169,6 +184,7 @@ TEST_F(Grown, ACopyOfADiskIsRefusedHoweverOftenItStarts) {
     ASSERT_TRUE(nodes.supervisor().start(n3));
     EXPECT_TRUE(eventually([&] { return refused_at(n1) > before + 3; }));
     EXPECT_TRUE(eventually([&] { return !is_reached(n3, n1) && !is_reached(n3, n2); }));
+    EXPECT_TRUE(eventually([&] { return is_expelled(n3); }));
     const std::vector<std::string> all = {nodes.node(n1).listen, nodes.node(n2).listen, nodes.node(n3).listen};
     EXPECT_EQ(admin::wait_until_connected(all, std::chrono::milliseconds(100)), std::vector<NodeId>{n3});
     ASSERT_TRUE(nodes.supervisor().stop(n3));

@@ -84,6 +84,7 @@ def test_doctor_finds_missing_replicas_and_a_lost_node_that_returns_is_expelled(
             eventually(lambda: "node.expelled" in lost.log.read_text(), "a member expels n4")
             stale = rift.setting(RIFT_ENDPOINTS=lost.address)
             assert "this node was expelled" in stale.refused("put --ks carts k lost -c one --via n4")
+            assert "this node was expelled" in stale.refused("keyspace create bank --mode cp --via n4")
             stale("put --ks carts k kept -c one")  # its old map names the members
             assert rift("get --ks carts k -c all") == "kept\n"
             assert "start it with an empty data directory" in rift.refused(f"members add {lost.address}")

@@ -50,9 +50,8 @@ Result<void> validate_from(const Origin& origin, const Request& request) {
 
 std::string why_expelled(NodeId peer) {
   return fmt::format(
-      "this node was expelled: it was removed, replaced or declared lost, or its data directory is an old copy; stop "
-      "it, "
-      "and see `node.peer_refused` in the log of {}",
+      "this node was expelled: it was removed, replaced or declared lost, or its data directory is an old copy; "
+      "stop it, and see `node.peer_refused` in the log of {}",
       to_string(peer));
 }
 
