@@ -61,8 +61,9 @@ def test_a_stale_read_at_one_fails_a_cp_keyspace(cluster: Cluster) -> None:
     here.put("ann", "2")
     here.get("ann")
     there.get("ann", level=Level.ONE)
-    with pytest.raises(AssertionError, match="bank: FAIL\n  stale reads: 1"):
+    with pytest.raises(AssertionError, match="bank: FAIL\n  stale reads: 1") as failed:
         cluster.assert_linearizable()
+    assert " at ONE via n3" in str(failed.value)
 
 
 def test_an_atomic_ap_keyspace_passes(cluster: Cluster) -> None:

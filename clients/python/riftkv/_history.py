@@ -187,7 +187,7 @@ class History:
     def __init__(self, nodes: Nodes) -> None:
         path = os.environ.get("RIFT_HISTORY")
         self._file = _file(path, os.getpid()) if path else None
-        self._node = os.environ.get("RIFT_HISTORY_NODE", "n0") if nodes.is_pinned else "n0"
+        self._node = os.environ.get("RIFT_HISTORY_NODE", f"n{nodes.first_source}") if nodes.is_pinned else "n0"
         self._session = f"c{secrets.randbits(52)}"
         if self._file:
             self._file.note(f"cluster {nodes.map.cluster.high:016x}{nodes.map.cluster.low:016x}")

@@ -164,7 +164,7 @@ class Nodes:
         self._address_of: dict[int, str] = {}
         #: If unnamed, that of the node which gave the first map. Later maps do not change it.
         self.region = region
-        self._first_source = 0  # that node; the cluster may get its regions later
+        self.first_source = 0  # that node; the cluster may get its regions later
         self._regions: list[str] = []  # empty until every member has one
         self.on_new_map: Callable[[], None] = lambda: None
         self.is_closed = False
@@ -299,11 +299,11 @@ class Nodes:
         self.map, self.epoch = fetched, fetched.epoch
 
     def _find_region(self, source: int) -> None:
-        self._first_source = self._first_source or source
+        self.first_source = self.first_source or source
         labels = {member.node: member.region for member in self.map.members if member.state != admin.MEMBER_STATE_LOST}
         self._regions = sorted(set(labels.values())) if all(labels.values()) else []
         if self._regions and not self.region:
-            self.region = labels.get(self._first_source) or labels.get(source) or self._regions[0]
+            self.region = labels.get(self.first_source) or labels.get(source) or self._regions[0]
 
     def _why_not(self, fetched: admin.Catalog) -> str:
         if not fetched.members:

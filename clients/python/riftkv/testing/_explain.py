@@ -35,4 +35,5 @@ def _describe(lines: list[bytes]) -> str:
     ended = next((event for event in events if event["process"] == invoked["process"]), invoked)
     seen = f", saw {json.dumps(ended['seen'])}" if "seen" in ended else ""
     level = f" at {invoked['level'].upper()}" if invoked.get("level", "default") != "default" else ""
-    return f"{ended['f']} {json.dumps(ended['value'])}{level}: {ended.get('outcome', 'unknown')}{seen}"
+    node = f" via {invoked['node']}" if invoked.get("node", "n0") != "n0" else ""
+    return f"{ended['f']} {json.dumps(ended['value'])}{level}{node}: {ended.get('outcome', 'unknown')}{seen}"
