@@ -96,8 +96,12 @@ def test_a_cluster_is_labelled_and_rebalanced_while_it_serves(tmp_path: Path) ->
         eventually(lambda: not complaints(rift), "_system has spread too")
         assert rift.json("status")["regions"] == {"us": [1, 2, 3], "eu": [4], "asia": [5]}
 
+        assert "use n1, n2, ..., asia, eu, us" in rift.refused("get --ks bank k0 --via mars", status=1)
+        assert "n4 is still running" in rift.refused("members recover --lost eu")
         for node in cluster.nodes[:3]:
             node.stop(kill=True)
+        rift("get --ks carts k0 --via eu -c one")
+        assert cluster.nodes[0].address in rift.refused("get --ks carts k0 --via us -c one --deadline 1s", status=5)
         rift("keyspace alter bank --leader-region eu --deadline 60s")
         assert {it["owners"][0] for it in keyspace(rift, "bank")["partitions"]} == {4}
         assert stored_keys(rift, "bank") == stored_keys(rift, "carts") == set(written)
@@ -141,7 +145,7 @@ def test_long_a_lost_region_is_given_up_and_another_joins(tmp_path: Path) -> Non
             node.stop(kill=True)
         assert "rift members recover --lost n7,n8,n9" in complaints(rift)
         assert "alter carts --replication-factor 6" in rift.refused("members recover --lost n7,n8,n9")
-        rift("members recover --lost n7,n8,n9 --accept-loss")
+        rift("members recover --lost asia,n7 --accept-loss")
         assert "the leader region of bank is asia, which has no node" in complaints(rift)
         rift("keyspace alter carts --copies 6")
         rift("keyspace alter bank --leader-region us")

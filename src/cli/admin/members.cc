@@ -194,9 +194,13 @@ Exit transfer(const Context& context, const MembersOptions& options) {
 }
 
 Result<admin::LossPlan> plan_of(const Result<admin::Survey>& survey, const MembersOptions& options) {
-  std::vector<NodeId> lost;
-  for (const std::string& name : options.lost) lost.push_back(TRY(chaos::live::parse_node(name)));
   if (!survey) return tl::unexpected(survey.error());
+  std::vector<NodeId> lost;
+  for (const std::string& name : options.lost) {
+    for (const NodeId node : TRY(nodes_named(name, survey->catalog))) {
+      if (!holds(lost, node)) lost.push_back(node);
+    }
+  }
   return admin::plan_loss(*survey, lost);
 }
 
@@ -336,10 +340,11 @@ void add_members(CLI::App& app, Context& context) {
   const auto [recover_it, recovered] =
       add_verb("recover", " --lost n3,n4",
                "Recover from permanent loss of quorum, using the data on the surviving nodes", recover);
-  CLI::Option* lost =
-      recover_it->add_option("--lost", recovered->lost, "Permanently lost members, such as n3,n4; not with --damaged")
-          ->delimiter(',')
-          ->required();
+  CLI::Option* lost = recover_it
+                          ->add_option("--lost", recovered->lost,
+                                       "Permanently lost members or regions, such as n3,n4 or asia; not with --damaged")
+                          ->delimiter(',')
+                          ->required();
   recover_it
       ->add_flag_callback(
           "--damaged",

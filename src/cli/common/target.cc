@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <cstdlib>
+#include <map>
 
 #include "base/address.h"
 #include "base/limits.h"
@@ -44,30 +45,39 @@ Result<std::vector<std::string>> all_endpoints(const Target& target) {
   return endpoints;
 }
 
+Result<topology::Catalog> any_catalog(const Target& target) {
+  for (const std::string& endpoint : TRY(all_endpoints(target))) {
+    if (auto catalog = AdminClient(endpoint, reach_limit).catalog()) return catalog;
+  }
+  return rift::fail(Code::unreachable, "no endpoint responds");
+}
+
 // The address of a node such as "n3": from the plan of the local cluster, else from the cluster map
 // of a node that answers.
 Result<std::string> address_of(const Target& target, NodeId node) {
-  // Fails if the local cluster is down.
-  const std::vector<std::string> endpoints = TRY(all_endpoints(target));
+  TRY(all_endpoints(target));  // fails if the local cluster is down
   if (target.endpoints.empty()) {
     const cluster::Plan plan = TRY(cluster::read_plan(target.cluster.folder()));
     const cluster::NodePlan* found = plan.find(node);
     if (found != nullptr) return found->listen;
   }
-  for (const std::string& endpoint : endpoints) {
-    const auto catalog = AdminClient(endpoint, reach_limit).catalog();
-    if (!catalog) continue;
-    const topology::Member* member = catalog->member(node);
-    if (member != nullptr) return member->client_address;
-    return rift::fail(Code::invalid, "there is no node " + to_string(node));
-  }
-  return rift::fail(Code::unreachable, "no endpoint responds");
+  const topology::Catalog catalog = TRY(any_catalog(target));
+  const topology::Member* member = catalog.member(node);
+  if (member != nullptr) return member->client_address;
+  return rift::fail(Code::invalid, "there is no node " + to_string(node));
 }
 
 Result<std::string> pin_of(const Target& target) {
   if (target.via.empty()) return std::string();
   if (target.via.find(':') != std::string::npos) return check_endpoint(target.via).map([&] { return target.via; });
-  return address_of(target, TRY(chaos::live::parse_node(target.via)));
+  if (const auto node = chaos::live::parse_node(target.via)) return address_of(target, *node);
+  const auto catalog = any_catalog(target);
+  if (!catalog) {
+    return rift::fail(Code::invalid, fmt::format("'{}' is not a node name, and the regions are unknown: {}", target.via,
+                                                 catalog.error().detail));
+  }
+  const std::vector<NodeId> nodes = TRY(nodes_named(target.via, *catalog));
+  return address_of(target, nodes.front());
 }
 
 void print_trace(const Response& response) {
@@ -102,6 +112,20 @@ std::string Target::flag() const {
   return " --endpoints " + shell_word(fmt::format("{}", fmt::join(endpoints, ",")));
 }
 
+Result<std::vector<NodeId>> nodes_named(const std::string& name, const topology::Catalog& catalog) {
+  const auto named = chaos::live::parse_node(name);
+  if (named) return std::vector{*named};
+  std::map<std::string, std::vector<NodeId>> regions;
+  for (const auto& [node, member] : catalog.members) {
+    if (!member.region.empty()) regions[member.region].push_back(node);
+  }
+  if (regions.empty()) return tl::unexpected(named.error());
+  if (regions.contains(name)) return regions.at(name);
+  std::string why = fmt::format("'{}' is neither a node nor a region; use n1, n2, ...", name);
+  for (const auto& [region, nodes] : regions) why += ", " + region;
+  return rift::fail(Code::invalid, why);
+}
+
 void add_client_region(CLI::App& app, Target& target) {
   CLI::Option* region = app.add_option("--region", target.region,
                                        "The client's region: its replicas are asked first, and only they count at "
@@ -115,10 +139,10 @@ void add_target(CLI::App& app, Target& target) {
                                ->delimiter(',')
                                ->envname("RIFT_ENDPOINTS");
   refuse_empty(endpoints, "the local cluster");
-  refuse_empty(
-      app.add_option("--via", target.via,
-                     "Send requests only to this node, even if it is not the leader or a replica: n3 or host:port"),
-      "any node");
+  refuse_empty(app.add_option("--via", target.via,
+                              "Send requests only to this node, even if it is not the leader or a replica: n3, "
+                              "host:port, or a region for its first node"),
+               "any node");
   target.deadline_option = app.add_option("--deadline", target.deadline,
                                           "Request timeout. The default is extended for large values, and cut to 1.5 s "
                                           "if the node chosen with --via keeps rejecting the request")

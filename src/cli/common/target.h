@@ -19,7 +19,7 @@ namespace rift::cli {
 struct Target {
   ClusterChoice cluster;
   std::vector<std::string> endpoints;
-  std::string via;     // "n3" or "host:port"; empty: any node
+  std::string via;     // "n3", "host:port" or a region; empty: any node
   std::string region;  // empty: that of the first node that answers
   std::string deadline = "5s";
   bool explains = false;
@@ -40,6 +40,8 @@ void add_survey_target(CLI::App& app, Target& target);
 inline constexpr const char* deadline_without_effect =
     "Ignored by this command: each node has a few seconds to respond";
 
+// A node such as "n3", which need not be a member, or all members of a region. Never empty.
+Result<std::vector<NodeId>> nodes_named(const std::string& name, const topology::Catalog& catalog);
 // The node of --via alone, or else all that are named. Errors: invalid; unreachable, if none are
 // named and the local cluster is down.
 Result<std::vector<std::string>> endpoints_of(const Target& target);
