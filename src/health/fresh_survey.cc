@@ -24,10 +24,21 @@ bool may_catch_up(const Survey& survey, const Group& group) {
   });
 }
 
+// When the replica last lost the leader of this term. Zero if it has not.
+WallTime last_loss_in(Term term, const std::vector<RoleEvent>& history) {
+  WallTime lost{};
+  for (std::size_t i = 1; i < history.size(); ++i) {
+    if (history[i - 1].term == term && history[i - 1].leader != NodeId() && history[i].leader == NodeId())
+      lost = history[i].at;
+  }
+  return lost;
+}
+
 }  // namespace
 
 bool FreshSurvey::accepts(Survey& survey, const Span& span) {
   add_lags(survey, span);
+  add_flapping(survey);
   find_catch_ups(survey);
   if (!first_ended_) first_ended_ = span.ended;
   const Duration waited = span.begun - *first_ended_;
@@ -54,6 +65,20 @@ void FreshSurvey::add_lags(Survey& survey, const Span& span) {
     }
   }
   earlier_.push_back(std::move(commits));
+}
+
+// Behind a jammed link, a follower times out between two messages of a live leader. It may follow
+// again at the last survey, but could not win or decide an election in time.
+void FreshSurvey::add_flapping(Survey& survey) {
+  for (Group& group : survey.groups) {
+    if (group.leader == NodeId()) continue;
+    for (const auto& [node, replica] : group.replicas) {
+      const WallTime lost = last_loss_in(group.replicas.at(group.leader).term, replica.history);
+      const WallTime first = first_losses_.try_emplace({group.partition, node}, lost).first->second;
+      if (lost != WallTime() && lost != first && survey.are_connected(node, group.leader))
+        group.flapping.push_back(node);
+    }
+  }
 }
 
 }  // namespace rift::health

@@ -20,7 +20,7 @@ class FreshSurvey {
     Time ended;
   };
   // Takes the next survey, and returns true if it is the one to judge. Adds the lags that leaders
-  // of an earlier release do not measure.
+  // of an earlier release do not measure, and sets Group::flapping.
   bool accepts(Survey& survey, const Span& span);
 
  private:
@@ -29,10 +29,13 @@ class FreshSurvey {
     std::map<PartitionId, LogIndex> of;
   };
   void add_lags(Survey& survey, const Span& span);
+  void add_flapping(Survey& survey);
 
   Time question_;
   std::optional<Time> first_ended_;
   std::deque<Commits> earlier_;  // oldest first
+  // When each cp replica had last lost its leader, as of its first report.
+  std::map<std::pair<PartitionId, NodeId>, WallTime> first_losses_;
 };
 
 }  // namespace rift::health

@@ -75,6 +75,7 @@ std::string describe_lag(const Group& group, NodeId node) {
 }
 
 std::string describe_progress(const Survey& survey, const Group& group, NodeId node) {
+  if (holds(group.flapping, node)) return "has just lost contact with the leader of " + group.name;
   return "is catching up in " + group.name +
          (group.mode == Mode::cp ? describe_lag(group, node) : describe_hints(hints_for(survey, group, node)));
 }
@@ -129,7 +130,8 @@ void find_catch_ups(Survey& survey) {
     for (const auto& [node, replica] : group.replicas) {
       const bool lags =
           group.mode == Mode::cp ? lacks_entries(group, node) : !hints_for(survey, group, node).holders.empty();
-      if (lags && replica.role != ReplicaRole::stopped) survey.catch_ups.try_emplace(node, position);
+      if ((lags || holds(group.flapping, node)) && replica.role != ReplicaRole::stopped)
+        survey.catch_ups.try_emplace(node, position);
     }
   }
 }

@@ -10,7 +10,7 @@ namespace rift::health {
 enum class ReplicaState : std::uint8_t {
   caught_up,
   // The replica answers requests, but the loss of another one may stop its partition.
-  behind,      // its node lacks committed entries, or hints wait for it, in any partition
+  behind,      // in any partition, its node lacks committed entries or hints, or is flapping
   no_leader,   // cp: it does not follow the group's leader, so its lag is unknown
   outdated,    // see is_outdated()
   has_damage,  // ap: it cannot read some keys

@@ -25,6 +25,8 @@ struct Group {
   std::vector<NodeId> learners;
   std::map<NodeId, ReplicaStatus> replicas;  // by node, for the nodes that answered
   std::map<NodeId, PeerProgress> peers;      // as the leader sees them
+  // They are connected to the leader, but have lost it since the question. Set by FreshSurvey.
+  std::vector<NodeId> flapping{};
 };
 
 using Reports = std::map<NodeId, Result<StatusReply>>;

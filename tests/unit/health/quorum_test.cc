@@ -123,6 +123,30 @@ TEST(FreshSurvey, WaitsForPingsAndSyncsThatFollowTheQuestion) {
   EXPECT_TRUE(accepts(300ms, 299ms, 299ms));
 }
 
+TEST(FreshSurvey, CountsNoFollowerThatLosesALiveLeaderMeanwhile) {
+  enum class Loss : std::uint8_t { before, meanwhile, of_former_leader };
+  for (const Loss loss : {Loss::before, Loss::meanwhile, Loss::of_former_leader}) {
+    Reported cluster(Mode::cp);
+    cluster.replica(n1).term = Term(2);
+    std::vector<RoleEvent>& history = cluster.replica(n3).history;
+    history = {{.at = WallTime(1s), .term = Term(loss == Loss::of_former_leader ? 1 : 2), .leader = n1, .reason = {}}};
+    const auto lose_leader = [&] {
+      history.push_back({.at = WallTime(2s), .term = history.back().term, .leader = {}, .reason = {}});
+      history.push_back({.at = WallTime(3s), .term = Term(2), .leader = n1, .reason = {}});
+    };
+    if (loss == Loss::before) lose_leader();
+    FreshSurvey fresh{Time()};
+    Survey survey = cluster.survey();
+    ASSERT_FALSE(fresh.accepts(survey, {}));
+    if (loss != Loss::before) lose_leader();
+    survey = cluster.survey();
+    ASSERT_TRUE(fresh.accepts(survey, {.begun = Time(1s), .ended = Time(1s)}));
+    EXPECT_EQ(describe_state(survey, survey.groups.back(), n3),
+              loss == Loss::meanwhile ? "has just lost contact with the leader of bank/0" : "has caught up");
+    EXPECT_EQ(obstacles_to_stop(survey, n2).empty(), loss != Loss::meanwhile);
+  }
+}
+
 // The leader commits 10 entries between two surveys, and the follower never has the newest.
 TEST(FreshSurvey, MeasuresTheLagUnderALeaderOfAnEarlierRelease) {
   for (const std::uint64_t behind : {30U, 150U}) {
