@@ -152,6 +152,12 @@ def test_nightly_resumes_with_the_parts_that_have_not_passed(nightly: Repository
     assert run_nightly(nightly, "--status sanitizers") == (1, [])
 
 
+def test_each_nightly_part_has_a_row_of_its_own(nightly: Repository) -> None:
+    rows = [line.split() for line in nightly.run("scripts/nightly --status").stdout.splitlines()]
+    names = [row[1] for row in rows if row[2] == "-"]
+    assert "rolling" in names and len(set(names)) == len(names)
+
+
 def test_a_nightly_pass_counts_only_for_its_code_and_arguments(nightly: Repository) -> None:
     assert run_nightly(nightly, "seeds --seeds 5") == (0, ["1..5"])
     assert run_nightly(nightly, "seeds --resume") == (0, ["1..10000"])
