@@ -13,6 +13,7 @@
 #include "chaos/lab/sim/session.h"
 #include "chaos/report/costs.h"
 #include "chaos/run/sim_system.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -246,7 +247,7 @@ std::vector<experiment::Experiment> lessons_with_panels() {
 class LabWholeCourse : public ::testing::TestWithParam<std::size_t> {};
 
 TEST_P(LabWholeCourse, ThePanelsSupportTheAnswerAndEqualTheReport) {
-  constexpr int seeds = 20;
+  const int seeds = scaled_seeds(20);
   constexpr int seeds_with_report = 3;
   const experiment::Experiment lesson = lessons_with_panels().at(GetParam());
   for (int seed = 1; seed <= seeds; ++seed) {

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/lab/sim/session.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -123,12 +124,12 @@ TEST(LabRaft, AVoteSplitsOnDemandAndALaterTermHasALeader) {
 TEST(LabRaft, AnIsolatedLeadersEntriesAreOverwritten) { expect_overwritten_entries(1); }
 
 TEST(LabRaftSeeds, EveryVoteSplits) {
-  for (int seed = 1; seed <= 100; ++seed) expect_split_vote(seed, 5, seed % 10 == 0 ? 1000 : 100);
-  for (int seed = 1; seed <= 20; ++seed) expect_split_vote(seed, 6 + seed % 4, seed % 5 == 0 ? 0 : 100);
+  for (int seed = 1; seed <= scaled_seeds(100); ++seed) expect_split_vote(seed, 5, seed % 10 == 0 ? 1000 : 100);
+  for (int seed = 1; seed <= scaled_seeds(20); ++seed) expect_split_vote(seed, 6 + seed % 4, seed % 5 == 0 ? 0 : 100);
 }
 
 TEST(LabRaftSeeds, TheLessonAlwaysOverwritesEntries) {
-  for (int seed = 1; seed <= 20; ++seed) expect_overwritten_entries(seed);
+  for (int seed = 1; seed <= scaled_seeds(20); ++seed) expect_overwritten_entries(seed);
 }
 
 TEST(LabRaft, ASplitVoteRepeatsInALinkAndAfterGoingBack) {

@@ -10,6 +10,7 @@
 #include "chaos/experiment/run.h"
 #include "chaos/lab/sim/session.h"
 #include "chaos/run/sim_system.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -103,7 +104,7 @@ void expect_lesson_holds(int seed) {
 TEST(LabTransfer, AHealthyPartitionsKeyWaitsForTheQuorumOfTheHomePartition) { expect_lesson_holds(1); }
 
 TEST(LabWholeCourseOfTransfers, TheCutHitsWithEverySeed) {
-  for (int seed = 1; seed <= 20; ++seed) expect_lesson_holds(seed);
+  for (int seed = 1; seed <= scaled_seeds(20); ++seed) expect_lesson_holds(seed);
 }
 
 TEST(LabTransfer, IsFollowedThroughPrepareDecideAndFinish) {
