@@ -24,14 +24,11 @@ bool may_catch_up(const Survey& survey, const Group& group) {
   });
 }
 
-// When the replica last lost the leader of this term. Zero if it has not.
-WallTime last_loss_in(Term term, const std::vector<RoleEvent>& history) {
-  WallTime lost{};
-  for (std::size_t i = 1; i < history.size(); ++i) {
-    if (history[i - 1].term == term && history[i - 1].leader != NodeId() && history[i].leader == NodeId())
-      lost = history[i].at;
-  }
-  return lost;
+// When the replica last lost or regained the leader of this term. Zero if it has never lost it.
+WallTime last_flap_in(Term term, const std::vector<RoleEvent>& history) {
+  const auto follows = [term](const RoleEvent& event) { return event.term == term && event.leader != NodeId(); };
+  const auto lost = std::ranges::find_if_not(std::ranges::find_if(history, follows), history.end(), follows);
+  return lost == history.end() ? WallTime() : history.back().at;
 }
 
 }  // namespace
@@ -45,7 +42,7 @@ bool FreshSurvey::accepts(Survey& survey, const Span& span) {
   const bool has_evidence = std::ranges::all_of(survey.nodes, [&](const auto& report) {
     return !report.second || is_fresh(report.second->status, span.begun - question_);
   });
-  if (!has_evidence) return waited >= evidence_wait_max;
+  if (add_backlogs(survey) || !has_evidence) return waited >= evidence_wait_max;
   return waited >= limits::lag_time_max ||
          std::ranges::none_of(survey.groups, [&](const Group& group) { return may_catch_up(survey, group); });
 }
@@ -73,12 +70,32 @@ void FreshSurvey::add_flapping(Survey& survey) {
   for (Group& group : survey.groups) {
     if (group.leader == NodeId()) continue;
     for (const auto& [node, replica] : group.replicas) {
-      const WallTime lost = last_loss_in(group.replicas.at(group.leader).term, replica.history);
-      const WallTime first = first_losses_.try_emplace({group.partition, node}, lost).first->second;
-      if (lost != WallTime() && lost != first && survey.are_connected(node, group.leader))
+      const WallTime flap = last_flap_in(group.replicas.at(group.leader).term, replica.history);
+      const WallTime first = first_flaps_.try_emplace({group.partition, node}, flap).first->second;
+      if (flap != WallTime() && flap != first && survey.are_connected(node, group.leader))
         group.flapping.push_back(node);
     }
   }
+}
+
+// If the quorum needs a slow link, the entries that queue on it are not committed, so no lag shows
+// them. Returns true if a follower that would otherwise count lacks entries from the first survey.
+bool FreshSurvey::add_backlogs(Survey& survey) {
+  bool is_found = false;
+  for (std::size_t position = 0; position < survey.groups.size(); ++position) {
+    const Group& group = survey.groups[position];
+    if (group.leader == NodeId()) continue;
+    const LogIndex last = group.replicas.at(group.leader).last;
+    LogIndex& end = log_ends_.try_emplace(group.partition, last).first->second;
+    end = std::min(end, last);  // a new leader may have a shorter log
+    for (const auto& [node, peer] : group.peers) {
+      if (node == group.leader || peer.match >= end || state_of(survey, group, node) != ReplicaState::caught_up)
+        continue;
+      survey.catch_ups.emplace(node, position);
+      is_found = true;
+    }
+  }
+  return is_found;
 }
 
 }  // namespace rift::health

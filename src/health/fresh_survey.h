@@ -20,7 +20,7 @@ class FreshSurvey {
     Time ended;
   };
   // Takes the next survey, and returns true if it is the one to judge. Adds the lags that leaders
-  // of an earlier release do not measure, and sets Group::flapping.
+  // of an earlier release do not measure, and the followers behind a jammed link.
   bool accepts(Survey& survey, const Span& span);
 
  private:
@@ -30,12 +30,14 @@ class FreshSurvey {
   };
   void add_lags(Survey& survey, const Span& span);
   void add_flapping(Survey& survey);
+  bool add_backlogs(Survey& survey);
 
   Time question_;
   std::optional<Time> first_ended_;
   std::deque<Commits> earlier_;  // oldest first
-  // When each cp replica had last lost its leader, as of its first report.
-  std::map<std::pair<PartitionId, NodeId>, WallTime> first_losses_;
+  // When each cp replica had last lost or regained its leader, as of its first report.
+  std::map<std::pair<PartitionId, NodeId>, WallTime> first_flaps_;
+  std::map<PartitionId, LogIndex> log_ends_;  // of each leader's log, as of its first report
 };
 
 }  // namespace rift::health

@@ -124,26 +124,48 @@ TEST(FreshSurvey, WaitsForPingsAndSyncsThatFollowTheQuestion) {
 }
 
 TEST(FreshSurvey, CountsNoFollowerThatLosesALiveLeaderMeanwhile) {
-  enum class Loss : std::uint8_t { before, meanwhile, of_former_leader };
-  for (const Loss loss : {Loss::before, Loss::meanwhile, Loss::of_former_leader}) {
+  enum class Loss : std::uint8_t { before, ends_meanwhile, meanwhile, of_former_leader };
+  for (const Loss loss : {Loss::before, Loss::ends_meanwhile, Loss::meanwhile, Loss::of_former_leader}) {
     Reported cluster(Mode::cp);
     cluster.replica(n1).term = Term(2);
     std::vector<RoleEvent>& history = cluster.replica(n3).history;
     history = {{.at = WallTime(1s), .term = Term(loss == Loss::of_former_leader ? 1 : 2), .leader = n1, .reason = {}}};
-    const auto lose_leader = [&] {
-      history.push_back({.at = WallTime(2s), .term = history.back().term, .leader = {}, .reason = {}});
-      history.push_back({.at = WallTime(3s), .term = Term(2), .leader = n1, .reason = {}});
-    };
-    if (loss == Loss::before) lose_leader();
+    const std::vector<RoleEvent> all = {history.front(),
+                                        {.at = WallTime(2s), .term = history.front().term, .leader = {}, .reason = {}},
+                                        {.at = WallTime(3s), .term = Term(2), .leader = n1, .reason = {}}};
+    if (loss == Loss::before) history = all;
+    if (loss == Loss::ends_meanwhile) history.push_back(all[1]);
     FreshSurvey fresh{Time()};
     Survey survey = cluster.survey();
     ASSERT_FALSE(fresh.accepts(survey, {}));
-    if (loss != Loss::before) lose_leader();
+    history = all;
     survey = cluster.survey();
     ASSERT_TRUE(fresh.accepts(survey, {.begun = Time(1s), .ended = Time(1s)}));
+    const bool counts = loss == Loss::before || loss == Loss::of_former_leader;
     EXPECT_EQ(describe_state(survey, survey.groups.back(), n3),
-              loss == Loss::meanwhile ? "has just lost contact with the leader of bank/0" : "has caught up");
-    EXPECT_EQ(obstacles_to_stop(survey, n2).empty(), loss != Loss::meanwhile);
+              counts ? "has caught up" : "has just lost contact with the leader of bank/0");
+    EXPECT_EQ(obstacles_to_stop(survey, n2).empty(), counts);
+  }
+}
+
+// n2 is down, so nothing commits until n3 has it. The leader's log keeps growing.
+TEST(FreshSurvey, CountsNoFollowerWhoseLinkHoldsUpTheCommit) {
+  for (const Duration arrival : {Duration(2500ms), Duration(3500ms)}) {
+    Reported cluster(Mode::cp);
+    cluster.kill(n2);
+    FreshSurvey fresh{Time()};
+    Survey survey;
+    Time now{};
+    cluster.replica(n1).last = LogIndex(1000);
+    do {
+      now += FreshSurvey::period;
+      cluster.replica(n1).last = next(cluster.replica(n1).last);
+      cluster.replica(n1).commit = cluster.progress(n3).match = LogIndex(now < Time(arrival) ? 1000 : 1001);
+      survey = cluster.survey();
+    } while (!fresh.accepts(survey, {.begun = now, .ended = now}));
+    EXPECT_EQ(now, Time(std::min<Duration>(arrival, 3100ms)));
+    EXPECT_EQ(describe_state(survey, survey.groups.back(), n3),
+              arrival < 3s ? "has caught up" : "is catching up in bank/0");
   }
 }
 
