@@ -66,10 +66,11 @@ TEST_F(LockJob, HoldsTheLockUntilTheLastOfItsProcessesHasEnded) {
 }
 
 // `timeout` moves itself and its child to a new process group, and the signal must reach them too.
+// Nothing forks after the echo, because a new child can miss a signal that its parent has got.
 TEST_F(LockJob, HearsASignalInAllOfItsProcesses) {
   for (const std::string wrapper : {"", "timeout 1000 "}) {
     for (const int number : {SIGTERM, SIGQUIT, SIGHUP}) {
-      auto job = cluster().start({"signal"}, wrapper + "sh -c 'echo $$; sleep 1000; :'; :");
+      auto job = cluster().start({"signal"}, wrapper + R"(sh -c 'sh -c "echo \$\$; exec sleep 1000"; :'; :)");
       const std::string child = line_of(job);
       ASSERT_TRUE(job.signal(number));
       EXPECT_EQ(end_of(job), "exit status " + std::to_string(128 + number)) << wrapper;
