@@ -12,8 +12,7 @@ endforeach()
 #            [ALONE | BUSY] [LONG] [THREADS]) adds a test to ctest. Tests run side by side.
 #   SECONDS  about how long it takes; ctest starts the longest first
 #   ALONE    it judges a time or memory, so nothing runs beside it
-#   BUSY     it only computes, so it yields the processor to the real clusters of other tests; its
-#            TIMEOUT counts CPU time
+#   BUSY     it only computes, so it yields the processor to the real clusters of other tests
 #   LONG     only `scripts/test all` runs it
 #   THREADS  it runs threads of ours, so the thread sanitizer has something to see
 function(rift_entry name)
@@ -31,19 +30,18 @@ function(rift_entry name)
   if(T_LONG)
     list(APPEND labels long)
   endif()
-  if(NOT T_TIMEOUT)
-    set(T_TIMEOUT 900)  # only there to end what hangs
-  endif()
-  if(RIFT_SANITIZE)
-    math(EXPR T_TIMEOUT "${T_TIMEOUT} * 4")
-  endif()
   if(T_BUSY)
     list(POP_FRONT T_COMMAND program)
     if(TARGET "${program}")
       set(program $<TARGET_FILE:${program}>)
     endif()
-    list(PREPEND T_COMMAND prlimit --cpu=${T_TIMEOUT}: nice -n 19 ${program})
-    math(EXPR T_TIMEOUT "${T_TIMEOUT} * 4")  # the elapsed time depends on the other tests
+    list(PREPEND T_COMMAND nice -n 19 ${program})
+  endif()
+  if(NOT T_TIMEOUT)
+    set(T_TIMEOUT 900)  # only there to end what hangs
+  endif()
+  if(RIFT_SANITIZE)
+    math(EXPR T_TIMEOUT "${T_TIMEOUT} * 4")
   endif()
   add_test(NAME ${name} COMMAND ${T_COMMAND})
   # Some tests look for the folders of throw-away clusters in /tmp.
