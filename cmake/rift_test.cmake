@@ -47,6 +47,9 @@ function(rift_entry name)
   # Some tests look for the folders of throw-away clusters in /tmp.
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_ALONE} COST "0${T_SECONDS}"
     SKIP_RETURN_CODE 77 ENVIRONMENT "RIFT_BUILD=${CMAKE_BINARY_DIR};PYTHONPATH=${CMAKE_SOURCE_DIR}/clients/python;TMPDIR=/tmp")
+  if(T_BUSY AND T_LONG)  # scripts/test runs three tests on each core, and this one needs a whole core
+    set_tests_properties(${name} PROPERTIES PROCESSORS 3)
+  endif()
 endfunction()
 
 # rift_pytest(LABEL.NAME "argument..." option...): an entry that runs pytest in the current folder.
@@ -74,6 +77,9 @@ function(rift_test_program name)
   add_executable(${name} "${CMAKE_BINARY_DIR}/empty.cc")
   rift_link_optimized_first(${name} ${T_DEPS})
   target_link_libraries(${name} PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${name}_cases>" rift_test_main)
+  if(NOT RIFT_SANITIZE)  # the allocator of `rift`
+    target_link_libraries(${name} PRIVATE "${RIFT_JEMALLOC_LIBRARY}")
+  endif()
 endfunction()
 
 # rift_test_file(LABEL.NAME PROGRAM FILE [--gtest_filter=...] option...): an entry that runs the

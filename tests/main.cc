@@ -5,6 +5,8 @@
 #include <iostream>
 #include <string>
 
+#include "server/allocator.h"
+
 namespace {
 
 // Returns a --gtest_filter for the cases of `file` that `filter` selects. GoogleTest prints it, so

@@ -25,7 +25,8 @@ struct Group {
   std::vector<NodeId> learners;
   std::map<NodeId, ReplicaStatus> replicas;  // by node, for the nodes that answered
   std::map<NodeId, PeerProgress> peers;      // as the leader sees them
-  // They are connected to the leader, but have lost it since the question. Set by FreshSurvey.
+  // Followers that are connected to the leader, but have lost or regained it since the question.
+  // Set by FreshSurvey.
   std::vector<NodeId> flapping{};
 };
 
@@ -35,8 +36,8 @@ struct Survey {
   topology::Catalog catalog;
   Reports nodes;              // all members
   std::vector<Group> groups;  // in the order of the cluster map
-  // The nodes that are fetching missed writes, each with the position of one such group. Set by
-  // find_catch_ups() in replica_state.h.
+  // The nodes that lack writes or are flapping, each with the position of one such group. Set by
+  // find_catch_ups() in replica_state.h, and by FreshSurvey.
   std::map<NodeId, std::size_t> catch_ups{};
 
   const NodeStatus* status(NodeId node) const;   // null: the node has not answered

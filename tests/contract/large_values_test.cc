@@ -10,6 +10,7 @@
 #include "cp/storage/stored_log.h"
 #include "cp/watch/history_page.h"
 #include "tests/contract/small_store.h"
+#include "tests/kit/noise.h"
 #include "tests/unit/cp/apply_bench.h"
 
 namespace rift::cp {
@@ -238,11 +239,7 @@ struct RealSizes : testing::Test {
       bytes += file.path().extension() == extension ? file.file_size() : 0;
     return bytes;
   }
-  std::string noise(std::size_t size) {
-    std::string value(size, '\0');
-    for (char& byte : value) byte = static_cast<char>(twins.random.next());
-    return value;
-  }
+  std::string noise(std::size_t size) { return rift::noise(twins.random, size); }
   void compact() {
     twins.apply({compact_of(twins.model.applied().revision.value())});
     while (twins.model.applier().is_sweeping()) twins.apply({});

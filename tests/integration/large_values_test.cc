@@ -5,6 +5,7 @@
 #include "base/rng.h"
 #include "tests/integration/nodes.h"
 #include "tests/integration/program.h"
+#include "tests/kit/noise.h"
 
 namespace rift::large_values_test {
 namespace {
@@ -13,11 +14,8 @@ class LargeValues : public testing::Test {
  protected:
   LargeValues() {
     Rng random(1);
-    for (int i = 100; i < 356; ++i) {
-      std::string value(i % 4 == 0 ? 40'000 : 30'000, '\0');
-      for (char& byte : value) byte = static_cast<char>(random.next());
-      pairs.emplace_back("k" + std::to_string(i), std::move(value));
-    }
+    for (int i = 100; i < 356; ++i)
+      pairs.emplace_back("k" + std::to_string(i), noise(random, i % 4 == 0 ? 40'000 : 30'000));
     for (const auto& [name, mode] : {std::pair("bank", Mode::cp), std::pair("carts", Mode::ap)}) {
       nodes.create({.name = name, .mode = mode, .copies = 1, .partitions = 1});
       write_all(name);

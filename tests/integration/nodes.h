@@ -29,9 +29,9 @@ constexpr auto patience = std::chrono::seconds(60);
 // Calls `done` until it returns true. Returns false after `limit`.
 inline bool eventually(const std::function<bool()>& done, Duration limit = patience) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
-  while (!done()) {
+  for (int pause_ms = 10; !done(); pause_ms = std::min(pause_ms + 5, 100)) {
     if (std::chrono::steady_clock::now() > deadline) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
   }
   return true;
 }

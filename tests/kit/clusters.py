@@ -27,10 +27,11 @@ T = TypeVar("T")
 
 
 def eventually(look: Callable[[], T], what: str, period: float = 0.1) -> T:
-    give_up = time.monotonic() + PATIENCE
+    began = time.monotonic()
     while not (found := look()):
-        assert time.monotonic() < give_up, f"not within {PATIENCE} s: {what}"
-        time.sleep(period)
+        waited = time.monotonic() - began
+        assert waited < PATIENCE, f"not within {PATIENCE} s: {what}"
+        time.sleep(period * min(1 + waited, 5))  # most looks start a process
     return found
 
 

@@ -1,10 +1,10 @@
 // Mixed runs (chaos/storm/mixed_run.h). `rift sim --with mixed --seeds N` replays a failure.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <set>
 
 #include "chaos/storm/runner.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::sim {
 namespace {
@@ -12,8 +12,7 @@ namespace {
 constexpr std::uint64_t mixed_seeds = 500;
 
 TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
-  const std::uint64_t seeds = given == nullptr ? mixed_seeds : std::strtoul(given, nullptr, 10);
+  const std::uint64_t seeds = seed_count(mixed_seeds);
   std::set<std::string> reached;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const storm::RunResult result = storm::run_seed({.seed = seed, .extra = storm::Extra::mixed});

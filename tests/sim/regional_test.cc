@@ -1,18 +1,17 @@
 // Runs with regions (chaos/storm/regional_run.h). `rift sim --with regions --seeds N` replays one.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <set>
 
 #include "chaos/storm/runner.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::sim {
 namespace {
 
 TEST(Regional, EachLevelKeepsItsPromise) {
   constexpr std::uint64_t many = 500;
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
-  const std::uint64_t seeds = given == nullptr ? many : std::strtoul(given, nullptr, 10);
+  const std::uint64_t seeds = seed_count(many);
   std::set<std::string> reached;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const storm::RunResult result = storm::run_seed({.seed = seed, .extra = storm::Extra::regions});

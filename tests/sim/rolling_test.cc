@@ -1,17 +1,16 @@
 // Rolling runs (chaos/storm/rolling_run.h). `rift sim --with rolling --seeds N` replays a failure.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <set>
 
 #include "chaos/storm/runner.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::sim {
 namespace {
 
 TEST(Rolling, NoAllowedStopCostsAQuorum) {
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
-  const std::uint64_t seeds = given == nullptr ? 500 : std::strtoul(given, nullptr, 10);
+  const std::uint64_t seeds = seed_count();
   std::set<std::string> reached;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const storm::RunResult result = storm::run_seed({.seed = seed, .extra = storm::Extra::rolling});

@@ -5,24 +5,17 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 
 #include "chaos/experiment/built_in.h"
 #include "chaos/experiment/file.h"
 #include "chaos/experiment/run.h"
 #include "chaos/run/sim_system.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::sim {
 namespace {
 
 using check::Verdict;
-
-// A build with sanitizers sets RIFT_SIM_SEEDS to run fewer.
-std::uint64_t seeds_per_row() {
-  constexpr std::uint64_t seeds = 5;
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
-  return given == nullptr ? seeds : std::clamp<std::uint64_t>(std::strtoul(given, nullptr, 10) / 20, 1, seeds);
-}
 
 class MatrixRows : public ::testing::TestWithParam<const experiment::BuiltIn*> {};
 
@@ -37,7 +30,8 @@ TEST_P(MatrixRows, HoldsFromEverySeed) {
     const Verdict all = check::judge_seeds(verdicts);
     return all == Verdict::expected || (all == Verdict::pass && !check::wants_a_violation(row.demands.begin()->second));
   };
-  for (std::uint64_t seed = 1; seed <= seeds_per_row() && (seed <= 2 || !is_shown()); ++seed) {
+  const auto seeds = static_cast<std::uint64_t>(scaled_seeds(5));
+  for (std::uint64_t seed = 1; seed <= seeds && (seed <= 2 || !is_shown()); ++seed) {
     run::SimSystem system(seed);
     const auto outcome = experiment::run_experiment(row, system, {.seed = seed});
     ASSERT_TRUE(outcome.has_value()) << outcome.error().detail;

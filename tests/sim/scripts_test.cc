@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <list>
 
 #include <fmt/format.h>
@@ -11,6 +10,7 @@
 #include "chaos/run/sim_store.h"
 #include "chaos/storm/faults/storm.h"
 #include "chaos/storm/loads/sim_redis_port.h"
+#include "tests/kit/seeds.h"
 #include "topology/owners.h"
 
 namespace rift::chaos::sim {
@@ -123,8 +123,7 @@ class ChainStorm {
 };
 
 TEST(Scripts, SeeOneMomentAndRunOnceInStorms) {
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
-  const std::uint64_t seeds = given == nullptr ? 100 : std::strtoul(given, nullptr, 10);
+  const std::uint64_t seeds = seed_count(100);
   std::size_t suspensions = 0;
   std::size_t versions = 0;
   for (std::uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {

@@ -5,19 +5,14 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <set>
 
 #include "chaos/storm/runner.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::sim {
 namespace {
 
-// Builds with sanitizers and nightly runs set another number.
-std::uint64_t seed_count() {
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
-  return given == nullptr ? 500 : std::max(1UL, std::strtoul(given, nullptr, 10));
-}
 // With fewer seeds, a rare branch may be missed by chance.
 constexpr std::uint64_t seeds_for_every_branch = 100;
 

@@ -9,6 +9,7 @@
 
 #include "base/node_list.h"
 #include "chaos/storm/txn_run.h"
+#include "tests/kit/seeds.h"
 
 namespace rift::chaos::sim {
 namespace {
@@ -17,8 +18,7 @@ using namespace std::chrono_literals;
 
 TEST(Transactions, StayStrictlySerializableInStorms) {
   constexpr std::uint64_t many = 500;
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
-  const std::uint64_t seeds = given == nullptr ? many : std::strtoul(given, nullptr, 10);
+  const std::uint64_t seeds = seed_count(many);
   std::map<std::string, std::uint64_t> reached;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const storm::RunResult result = storm::run_seed({.seed = seed, .extra = storm::Extra::transactions});

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kv/token.h"
+#include "tests/kit/seeds.h"
 #include "tests/unit/ap/repairing_cluster.h"
 
 namespace rift::ap {
@@ -173,10 +174,9 @@ class OverlapTrial {
 };
 
 TEST(ApRegions, ReadsSeeWhatTheirLevelsOverlapThroughMoves) {
-  const char* given = std::getenv("RIFT_SIM_SEEDS");
   int overlaps = 0;
   int moves = 0;
-  for (std::uint64_t seed = 1; seed <= (given != nullptr ? std::stoul(given) : 20) && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 1; seed <= seed_count(20) && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     OverlapTrial trial(seed);
     for (int i = 0; i < 15 && !HasFailure(); ++i) trial.step();

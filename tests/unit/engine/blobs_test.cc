@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "base/rng.h"
+#include "tests/kit/noise.h"
 #include "tests/unit/engine/store.h"
 
 namespace rift::engine {
@@ -26,9 +27,7 @@ class BlobStore : public Store {
   static std::string key_of(int i) { return std::to_string(i % 4) + "/" + std::to_string(i); }
   static std::string value_of(int i) {
     Rng rng(static_cast<std::uint64_t>(i));
-    std::string value(value_bytes, '\0');
-    for (char& byte : value) byte = static_cast<char>(rng.next());
-    return value;
+    return noise(rng, value_bytes);
   }
   BlobStore() {
     open();

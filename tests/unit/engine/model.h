@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "engine/thresholds.h"
 #include "env/storage.h"
+#include "tests/kit/noise.h"
 
 namespace rift::engine {
 
@@ -69,11 +70,7 @@ class Traffic {
     }
     return batch;
   }
-  Bytes noise(std::size_t size) {
-    std::string value(size, '\0');
-    for (char& byte : value) byte = static_cast<char>(random_.next());
-    return Bytes(std::move(value));
-  }
+  Bytes noise(std::size_t size) { return Bytes(rift::noise(random_, size)); }
 
   // A wrong answer fails the test. These two return the first error of the store.
   Result<void> read_some(env::Reader& store, const Model& model) {

@@ -148,6 +148,34 @@ TEST(FreshSurvey, CountsNoFollowerThatLosesALiveLeaderMeanwhile) {
   }
 }
 
+// A cut explains the loss of one leader. It says nothing about the node's other partitions.
+TEST(FreshSurvey, CallsNoFollowerFlappingThatIsCutOffFromItsLeader) {
+  Reported cluster(Mode::cp);
+  cluster.replica(n3).history = {{.at = WallTime(1s), .term = Term(), .leader = n1, .reason = {}}};
+  FreshSurvey fresh{Time()};
+  Survey survey = cluster.survey();
+  ASSERT_FALSE(fresh.accepts(survey, {}));
+  cluster.replica(n3).history.push_back({.at = WallTime(2s), .term = Term(), .leader = {}, .reason = {}});
+  for (const bool is_cut : {false, true}) {
+    if (is_cut) cluster.cut(n1, n3);
+    survey = cluster.survey();
+    fresh.accepts(survey, {.begun = Time(1s), .ended = Time(1s)});
+    EXPECT_EQ(survey.groups.back().flapping.empty(), is_cut);
+  }
+}
+
+TEST(FreshSurvey, WaitsForNoEntryThatANewLeaderLacks) {
+  Reported cluster(Mode::cp);
+  cluster.replica(n1).last = LogIndex(200);
+  FreshSurvey fresh{Time()};
+  Survey survey = cluster.survey();
+  ASSERT_FALSE(fresh.accepts(survey, {}));
+  cluster.replica(n1).last = LogIndex(100);
+  survey = cluster.survey();
+  EXPECT_TRUE(fresh.accepts(survey, {.begun = Time(1s), .ended = Time(1s)}));
+  EXPECT_TRUE(obstacles_to_stop(survey, n2).empty());
+}
+
 // n2 is down, so nothing commits until n3 has it. The leader's log keeps growing.
 TEST(FreshSurvey, CountsNoFollowerWhoseLinkHoldsUpTheCommit) {
   for (const Duration arrival : {Duration(2500ms), Duration(3500ms)}) {
