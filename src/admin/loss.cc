@@ -386,21 +386,26 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
   }
   plan.consequences = join_partitions(survey, plan.consequences);
   note_members_that_stay(survey, plan);
+  for (const auto& [node, reply] : survey.nodes) {
+    if (reply && reply->status.epoch == plan.loss.epoch)
+      plan.informed.push_back(survey.catalog.member(node)->client_address);
+  }
   return plan;
 }
 
 // If `_system` has lost its majority, only its survivor can accept the loss; otherwise any node.
 Result<topology::Catalog> Members::accept(const LossPlan& plan) const {
   const auto survivor = plan.loss.survivors.find(topology::system_partition);
+  const std::vector<std::string>& endpoints = plan.informed.empty() ? endpoints_ : plan.informed;
   Result<topology::Catalog> last = rift::fail(Code::unreachable, "no endpoint was specified");
   if (survivor == plan.loss.survivors.end()) {
-    for (const std::string& endpoint : endpoints_) {
+    for (const std::string& endpoint : endpoints) {
       last = AdminClient(endpoint, recovery_limit).recover(plan.loss);
       if (last || (last.error().code != Code::unreachable && last.error().code != Code::not_ready)) break;
     }
     return last;
   }
-  const topology::Catalog map = TRY(catalog());
+  const topology::Catalog map = TRY(Members(endpoints).catalog());
   const topology::Member* member = map.member(survivor->second);
   if (member == nullptr) return rift::fail(Code::invalid, to_string(survivor->second) + " is no longer a member");
   if (!plan.loss.lost.empty()) await_step_down(member->client_address);

@@ -89,14 +89,32 @@ Result<topology::Catalog> ask_any(const std::vector<std::string>& endpoints, Ask
   return last;
 }
 
-// A former member that left in order has handed over its data, and knows that it left.
+// A former member that left in order knows that it left, and has handed over its ap records.
 Result<void> check_was_not_lost(NodeId node, const topology::Catalog& map, const std::string& address) {
   const topology::Catalog own = TRY(AdminClient(address).catalog());
   const topology::Member* self = own.member(node);
-  if (own.epoch >= map.epoch || self == nullptr || self->state == topology::MemberState::leaving) return {};
-  return rift::fail(Code::invalid, fmt::format("{} was declared lost, and its old data could revive deleted keys; "
+  if (own.epoch >= map.epoch || self == nullptr) return {};
+  if (self->state == topology::MemberState::leaving) {
+    const StatusReply reply = TRY(AdminClient(address).status());
+    if (std::ranges::count(reply.status.replicas, Mode::ap, &ReplicaStatus::mode) == 0) return {};
+  }
+  return rift::fail(Code::invalid, fmt::format("{} is a former member, and its old data could revive deleted keys; "
                                                "start it with an empty data directory, then add it",
                                                to_string(node)));
+}
+
+// Only an empty data directory replaces that of a member. The node's own map may be the newest.
+Result<void> check_is_empty(const NodeIdentity& identity, const topology::Catalog& map, const std::string& address) {
+  if (identity.cluster.is_zero()) return {};
+  if (identity.cluster != map.cluster)
+    return rift::fail(Code::invalid, fmt::format("the node at {} belongs to another cluster", address));
+  const std::string name = to_string(identity.node);
+  if (identity.disk == map.member(identity.node)->disk || TRY(AdminClient(address).catalog()).epoch > map.epoch)
+    return rift::fail(Code::already_exists,
+                      name + " still runs with the same data directory, so there is nothing to replace");
+  return rift::fail(Code::invalid, name +
+                                       " runs with an earlier data directory, which could revive deleted keys; start "
+                                       "it with an empty one, then replace it");
 }
 
 }  // namespace
@@ -166,7 +184,7 @@ Result<topology::Catalog> Members::admit(const MemberChange& request, const std:
 
 Result<topology::Catalog> Members::add(const std::string& address) const {
   const IdentityReply newcomer = TRY(identity_of(address));
-  const topology::Catalog map = TRY(catalog());
+  const topology::Catalog map = TRY(survey()).catalog;
   const ClusterId cluster = map.cluster;
   const topology::Member* known = map.member(newcomer.identity.node);
   if (known != nullptr && known->disk != newcomer.identity.disk) {
@@ -193,7 +211,7 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
 }
 
 Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnLoss on_loss) const {
-  const topology::Catalog map = TRY(catalog());
+  const topology::Catalog map = TRY(survey()).catalog;
   const topology::Member* known = map.member(node);
   if (known == nullptr) return rift::fail(Code::invalid, to_string(node) + " is not a member of this cluster");
   if (address.empty()) address = known->client_address;
@@ -201,15 +219,7 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
   if (newcomer.identity.node != node)
     return rift::fail(Code::invalid, fmt::format("the node at {} is {}, not the member that you are replacing", address,
                                                  to_string(newcomer.identity.node)));
-  if (newcomer.identity.disk == known->disk && !newcomer.identity.cluster.is_zero())
-    return rift::fail(Code::already_exists,
-                      to_string(node) + " still runs with the same data directory, so there is nothing to replace");
-  if (!newcomer.identity.cluster.is_zero() && newcomer.identity.cluster != map.cluster)
-    return rift::fail(Code::invalid, fmt::format("the node at {} belongs to another cluster", address));
-  if (!newcomer.identity.cluster.is_zero())
-    return rift::fail(Code::invalid, fmt::format("{} runs with an earlier data directory, which could revive deleted "
-                                                 "keys; start it with an empty one, then replace it",
-                                                 to_string(node)));
+  TRY(check_is_empty(newcomer.identity, map, address));
   TRY(check_can_read(map, address));
   const topology::Member renewed{.node = node,
                                  .client_address = newcomer.client_address,

@@ -36,6 +36,8 @@ struct LossPlan {
   // Keyspaces with a partition whose owners are all lost, while the group goes on with other nodes.
   // They need new owners.
   std::set<std::string> without_owner{};
+  // The addresses of the members that have the map of the plan. Other nodes would refuse it.
+  std::vector<std::string> informed{};
 };
 
 // Whether a command may give up acknowledged writes of which no copy is known to be left.
@@ -52,11 +54,13 @@ class Members {
   // up after `limit` without progress.
   explicit Members(std::vector<std::string> endpoints, Duration limit = std::chrono::seconds(30));
 
+  // The map of the first endpoint that answers, which may be cut off or removed.
   Result<topology::Catalog> catalog() const;
   Result<topology::Catalog> change(const topology::MemberChange& change) const;
   Result<topology::Catalog> alter(const topology::KeyspaceAlteration& change) const;
-  // Asks all members at the same time. One that does not answer takes up to two seconds
-  // (status_limit in members.cc), and twice that if it had answered the last time.
+  // Asks all members at the same time, and goes by the newest map that one reports. One that does
+  // not answer takes up to two seconds (status_limit in members.cc), and twice that if it had
+  // answered the last time.
   Result<Survey> survey() const;
   // Repeats the survey until its evidence is newer than `question`, a time of the steady clock
   // (health/fresh_survey.h).

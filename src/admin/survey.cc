@@ -20,7 +20,7 @@ health::Reports silent_in(const Survey& survey) {
 
 }  // namespace
 
-Result<Survey> Members::survey() const { return survey_of(TRY(catalog())); }
+Result<Survey> Members::survey() const { return with_newest_map(survey_of(TRY(catalog()))); }
 
 Result<Survey> Members::survey_since(const topology::Catalog& changed) const {
   const topology::Catalog first = TRY(catalog());
@@ -41,12 +41,14 @@ Result<Survey> Members::fresh_survey(Time question) const {
 
 // The first endpoint may be cut off, or leaving. So go by the newest map that any member reports.
 Survey Members::with_newest_map(Survey seen) const {
+  topology::Catalog newest = seen.catalog;
   for (const auto& [node, reply] : seen.nodes) {
-    if (!reply || reply->status.epoch <= seen.catalog.epoch) continue;
+    if (!reply || reply->status.epoch <= newest.epoch) continue;
     if (auto newer = for_statuses_->ask(seen.catalog.member(node)->client_address, &AdminClient::catalog))
-      return survey_of(std::move(*newer));
+      newest = std::move(*newer);
   }
-  return seen;
+  if (newest.epoch == seen.catalog.epoch) return seen;
+  return survey_of(std::move(newest));
 }
 
 Survey Members::survey_of(topology::Catalog map, health::Reports known) const {

@@ -248,7 +248,7 @@ Result<Catalog> add_member(const Catalog& catalog, Member member) {
         : known->state == MemberState::lost
             ? fmt::format("{0} was declared lost; finish `rift members remove {0}` first", to_string(node))
             : fmt::format("{} is already a member, with a different data directory; if its old data is lost, run `rift "
-                          "members replace {}`",
+                          "members replace {}` while it runs with an empty one",
                           to_string(node), to_string(node)));
   }
   TRY(check_other_nodes(catalog, member));

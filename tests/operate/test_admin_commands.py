@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+import shutil
 import signal
 from pathlib import Path
 
 import pytest
-from clusters import Cluster, eventually, running
+from clusters import Cluster, cluster_up, eventually, running
 
 
 def test_replication_factor_is_an_alias_of_copies(closed: Cluster, tmp_path: Path) -> None:
@@ -118,3 +119,44 @@ def test_a_real_cluster_gets_no_advice_for_a_local_one(tmp_path: Path) -> None:
         cluster.nodes[0].stop()
         for command in ("status --via n1", "why-leader bank --via n1", "conflicts", "tombstones", "members list"):
             assert not re.search("rift (cluster|net)", cluster.rift.refused(command, 5)), command
+
+
+def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
+    with cluster_up("--regions a=2,b=2,far=1 --round-trip 2ms") as cluster:
+        rift = cluster.rift
+        for keyspace in ("bank", "carts"):
+            rift(f"keyspace alter {keyspace} --copies 3 --wait")
+        rift("cluster kill n2")
+        shutil.rmtree(cluster.folder / "n2/data")
+        rift("cluster restart n2")
+        rift("net cut n1 / rest")
+        eventually(lambda: rift.attempt("members replace n2 --via n3 --accept-loss").returncode == 0, "n2 is replaced")
+        assert "nothing to replace" in rift.refused("members replace n2")
+        rift("net heal")
+
+        rift("members remove n1")
+        assert "n1" not in rift("members list")
+        rift("put --ks bank k v --via a")
+        rift("cluster kill n5")
+        assert "rift cluster restart n5" in rift.refused("get --ks bank k --via far --deadline 1s", status=5)
+        rift("members recover --lost far --accept-loss")
+        rift(f"members add {cluster.by_name['n1']['listen']}")  # it left in order
+
+
+def test_a_node_that_was_lost_while_it_left_cannot_return_with_its_data() -> None:
+    with cluster_up("--nodes 4") as cluster:
+        rift = cluster.rift
+        rift("keyspace create carts --mode ap")
+        rift("put --ks carts k v -c all")
+        rift("net cut n1 / n2,n3,n4")
+
+        def is_leaving() -> bool:
+            assert rift.attempt("members remove n2 --limit 1s --via n3").returncode != 0  # the moves wait for n1
+            return "leaving" in rift("members list --via n2")
+
+        eventually(is_leaving, "n2 knows that it leaves")
+        rift("cluster kill n2")
+        rift("net heal")
+        rift("members recover --lost n2 --accept-loss")
+        rift("cluster restart n2")
+        assert "could revive deleted keys" in rift.refused(f"members add {cluster.by_name['n2']['listen']}")

@@ -97,7 +97,7 @@ def test_a_cluster_is_labelled_and_rebalanced_while_it_serves(tmp_path: Path) ->
         assert rift.json("status")["regions"] == {"us": [1, 2, 3], "eu": [4], "asia": [5]}
 
         assert "use n1, n2, ..., asia, eu, us" in rift.refused("get --ks bank k0 --via mars", status=1)
-        assert "the regions are unknown" in Shell(tmp_path).refused("get --ks bank k0 --via eu", status=1)
+        assert "no endpoints" in Shell(tmp_path).refused("get --ks bank k0 --via eu", status=5)
         assert "n4 is still running" in rift.refused("members recover --lost eu")
         for node in cluster.nodes[:3]:
             node.stop(kill=True)

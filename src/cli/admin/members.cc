@@ -117,7 +117,10 @@ Exit run_members(const Context& context, const MembersOptions& options, std::str
 }
 
 Exit list_members(const Context& context, const MembersOptions& options) {
-  return run_members(context, options, "list", [](const Members& members) { return members.catalog(); });
+  return run_members(context, options, "list", [&](const Members& members) -> Result<topology::Catalog> {
+    if (!options.target.via.empty()) return members.catalog();
+    return TRY(members.survey()).catalog;
+  });
 }
 
 Exit add(const Context& context, const MembersOptions& options) {

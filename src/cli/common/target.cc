@@ -18,6 +18,7 @@
 #include "client/admin.h"
 #include "cluster/folder_lock.h"
 #include "cluster/plan.h"
+#include "topology/owners.h"
 
 namespace rift::cli {
 namespace {
@@ -47,7 +48,8 @@ Result<std::vector<std::string>> all_endpoints(const Target& target) {
 
 Result<topology::Catalog> any_catalog(const Target& target) {
   for (const std::string& endpoint : TRY(all_endpoints(target))) {
-    if (auto catalog = AdminClient(endpoint, reach_limit).catalog()) return catalog;
+    auto catalog = AdminClient(endpoint, reach_limit).catalog();
+    if (catalog || catalog.error().code == Code::denied) return catalog;
   }
   return rift::fail(Code::unreachable, "no endpoint responds");
 }
@@ -71,13 +73,10 @@ Result<std::string> pin_of(const Target& target) {
   if (target.via.empty()) return std::string();
   if (target.via.find(':') != std::string::npos) return check_endpoint(target.via).map([&] { return target.via; });
   if (const auto node = chaos::live::parse_node(target.via)) return address_of(target, *node);
-  const auto catalog = any_catalog(target);
-  if (!catalog) {
-    return rift::fail(Code::invalid, fmt::format("'{}' is not a node name, and the regions are unknown: {}", target.via,
-                                                 catalog.error().detail));
-  }
-  const std::vector<NodeId> nodes = TRY(nodes_named(target.via, *catalog));
-  return address_of(target, nodes.front());
+  const topology::Catalog catalog = TRY(any_catalog(target));
+  const std::vector<NodeId> nodes = TRY(nodes_named(target.via, catalog));
+  const auto active = std::ranges::find_if(nodes, [&](NodeId node) { return topology::is_active(catalog, node); });
+  return catalog.member(active == nodes.end() ? nodes.front() : *active)->client_address;
 }
 
 void print_trace(const Response& response) {
@@ -161,7 +160,8 @@ void add_target(CLI::App& app, Target& target) {
 
 void add_survey_target(CLI::App& app, Target& target) {
   add_target(app, target);
-  app.get_option("--via")->description("Get the member list from this node (n3 or host:port), then query every member");
+  app.get_option("--via")->description(
+      "Get the member list from this node (n3, host:port or a region), then query every member");
   target.deadline_option->description(deadline_without_effect);
 }
 

@@ -2,9 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "cli/local/supervise.h"
+#include "cluster/plan.h"
 
 namespace rift::cli {
 namespace {
@@ -107,7 +109,12 @@ std::string try_cluster(const Target& target) {
 
 std::string with_remedy(const Target& target, const std::string& hint) {
   if (target.via.empty() || !target.is_local()) return hint;
-  const std::string remedy = restart_command_for(target.cluster, target.via);
+  const auto pin = endpoints_of(target);
+  const auto plan = cluster::read_plan(target.cluster.folder());
+  if (!pin || !plan) return hint;
+  const auto node = std::ranges::find(plan->nodes, pin->front(), &cluster::NodePlan::listen);
+  const std::string remedy =
+      node == plan->nodes.end() ? "" : restart_command_for(target.cluster, to_string(node->node));
   if (remedy.empty() || hint.empty()) return remedy + hint;
   return remedy + "   |   " + hint;
 }

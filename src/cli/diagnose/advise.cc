@@ -79,7 +79,7 @@ void add_advise(CLI::App& app, Context& context) {
   verb->add_option("keyspace", options->keyspace, "Keyspace")->required();
   verb->add_option("--within", options->within, "Acceptable staleness of a read")->capture_default_str();
   add_survey_target(*verb, options->target);
-  verb->get_option("--via")->description("Send the reads to this node only: n3 or host:port");
+  verb->get_option("--via")->description("Send the reads to this node only: n3, host:port or a region");
   add_format(*verb, context);
   verb->callback([&context, options] { context.exit = advise(context, *options); });
 }

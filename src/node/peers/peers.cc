@@ -237,7 +237,7 @@ Peers::Verdict Peers::judge(const wire::Hello& hello, const topology::Catalog* c
   if (member->disk != hello.disk) {
     return {.peer = std::nullopt,
             .why = fmt::format("{0} has a different data directory than the cluster expects; if its old data is lost, "
-                               "run `rift members replace {0}`",
+                               "run `rift members replace {0}` while it runs with an empty one",
                                to_string(hello.node)),
             .expels = is_former};
   }
