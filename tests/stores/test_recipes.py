@@ -8,6 +8,7 @@ import shlex
 import shutil
 import signal
 import sys
+import tempfile
 import tomllib
 from pathlib import Path
 from typing import Any
@@ -75,7 +76,10 @@ def test_a_lying_client_is_caught(tmp_path: Path, store: str) -> None:
     honest = tomllib.loads((RECIPES / store / "recipe.toml").read_text())["client"]
     liar = shlex.join([sys.executable, str(HERE / "liar.py"), honest, "cart:"])
     (tmp_path / "calm.toml").write_text(CARTS.format(5))
-    run = Run(tmp_path, "calm.toml", changed_recipe(tmp_path, store, "(?m)^client = .*", f"client = '''exec {liar}'''"))
+    with tempfile.TemporaryDirectory() as public:
+        os.chmod(public, 0o755)  # PostgreSQL runs as another user
+        recipe = changed_recipe(Path(public), store, "(?m)^client = .*", f"client = '''exec {liar}'''")
+        run = Run(tmp_path, "calm.toml", recipe)
     assert run.status == 4
     assert all(row["verdict"] == "FAIL" and row["lost_elements"] for row in run.rows.values())
 
