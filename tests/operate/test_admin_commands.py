@@ -151,7 +151,8 @@ def test_a_node_that_was_lost_while_it_left_cannot_return_with_its_data() -> Non
         rift("net cut n1 / n2,n3,n4")
 
         def is_leaving() -> bool:
-            assert rift.attempt("members remove n2 --limit 1s --via n3").returncode != 0  # the moves wait for n1
+            # The moves wait for n1.
+            assert rift.attempt("members remove n2 --limit 1s --via n3").returncode != 0
             return "leaving" in rift("members list --via n2")
 
         eventually(is_leaving, "n2 knows that it leaves")
