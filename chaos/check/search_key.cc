@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <deque>
 #include <functional>
 #include <unordered_map>
 
@@ -28,7 +29,14 @@ class RegisterStates {
     if (is_new) values_.push_back(value);
     return at->second << 32;
   }
-  std::int64_t of(StateId id) { return with_value(states_.value(id)) | (states_.is_named(id) ? id : 0); }
+  std::int64_t of(StateId id) {
+    const std::int64_t value = with_value(states_.value(id));
+    if (states_.is_named(id)) return value | id;
+    const bool is_tombstone = id != States::initial && !states_.value(id);
+    return is_tombstone && !states_.unassigned_orphans().empty() ? nameless_tombstone() : value;
+  }
+  // The state that may become an unassigned orphan. It differs from the initial absence.
+  std::int64_t nameless_tombstone() const { return static_cast<std::int64_t>(states_.size()); }
   std::size_t values() const { return values_.size(); }
   std::string show(std::int64_t state) const {
     const SameValue::MaybeText& value = values_[value_of(state)];
@@ -66,6 +74,36 @@ void limit_relevance(std::vector<Transition>& transitions, std::size_t values) {
   for (Transition& one : transitions) {
     if (one.is_unknown()) one.relevant_until = until[RegisterStates::value_of(one.operand)];
   }
+}
+
+// The search chooses the delete that made each unassigned orphan. For that, an unknown
+// compare-and-set turns a nameless tombstone into the orphan, between the first invocation and the
+// first response that show it. Returns the operations to which these transitions point.
+std::deque<Operation> add_namings(std::vector<Transition>& transitions, const States& states, RegisterStates& numbers) {
+  std::deque<Operation> operations;
+  std::unordered_map<std::int64_t, Operation*> by_state;
+  for (const StateId id : states.unassigned_orphans()) {
+    Operation& naming = operations.emplace_back(*states.creator(id));
+    naming.invoke = naming.complete = Time::max();
+    by_state.emplace(numbers.of(id), &naming);
+  }
+  for (const Transition& one : transitions) {
+    const auto found = by_state.find(one.required);
+    if (found == by_state.end()) continue;
+    Operation& naming = *found->second;
+    naming.invoke = std::min(naming.invoke, one.op->invoke);
+    naming.complete = std::min(naming.complete, one.op->complete);
+  }
+  for (const StateId id : states.unassigned_orphans()) {
+    const Operation* naming = by_state.at(numbers.of(id));
+    transitions.push_back({.op = naming,
+                           .mask = Transition::all_bits,
+                           .required = numbers.nameless_tombstone(),
+                           .effect = Transition::Effect::set,
+                           .operand = numbers.of(id),
+                           .relevant_until = naming->complete});
+  }
+  return operations;
 }
 
 // The unexplained operation, the last one that had its state, and the last ones that show another.
@@ -139,6 +177,7 @@ KeyFinding search_register(std::span<const Operation* const> operations, const S
     if (one.has_condition() || one.effect != Transition::Effect::none) transitions.push_back(one);
   }
   limit_relevance(transitions, numbers.values());
+  const std::deque<Operation> namings = add_namings(transitions, states, numbers);
   return search_and_explain(transitions, numbers.of(States::initial), budget,
                             [&](std::int64_t state) { return numbers.show(state); });
 }

@@ -40,7 +40,7 @@ std::optional<Sight> sight_of(const Operation& op) {
   return shows ? std::optional(Sight{view_of(op.seen), op.version}) : std::nullopt;
 }
 
-States::States(std::span<const Operation* const> operations)
+States::States(std::span<const Operation* const> operations, Orphans orphans)
     : operations_(operations), states_(1), made_(operations.size(), Match::none), shown_(operations.size()) {
   states_.reserve(operations.size() / 2);
   by_version_.reserve(operations.size() / 2);
@@ -57,7 +57,7 @@ States::States(std::span<const Operation* const> operations)
     made_[i] = same == Match::none ? make(op) : same;
     if (op.invoke < states_[made_[i]].creator->invoke) states_[made_[i]].creator = &op;
   }
-  match_tombstones(std::move(plain_deletes));
+  match_tombstones(std::move(plain_deletes), orphans);
   match_answers();
 }
 
@@ -77,26 +77,39 @@ StateId States::find_version(const MaybeText& value, std::string_view version) c
   return found == last ? Match::none : found->second;
 }
 
-// A tombstone that was seen before any delete with its version began was made by a delete with an
-// unknown outcome. Each of those has made at most one. The latest serve first, because the earlier
-// ones explain all that the later ones do.
-void States::match_tombstones(Positions plain_deletes) {
-  if (std::ranges::any_of(operations_, is_anonymous_delete)) {
-    for (const std::uint32_t i : plain_deletes) made_[i] = make(*operations_[i]);
-    return;
-  }
-  std::map<std::string_view, Time> orphans;  // when an answer first showed them
+// Returns when an answer first showed each orphan, and its version; the latest first.
+std::vector<std::pair<Time, std::string_view>> States::find_orphans() const {
+  std::map<std::string_view, Time> first_seen;
   for (const Operation* op : operations_) {
     const auto sight = sight_of(*op);
     if (!sight || sight->value || sight->version.empty()) continue;
     const StateId id = find_version(std::nullopt, sight->version);
     if (id != Match::none && states_[id].creator->invoke <= op->complete) continue;
-    const auto [at, is_new] = orphans.emplace(sight->version, op->complete);
+    const auto [at, is_new] = first_seen.emplace(sight->version, op->complete);
     if (!is_new) at->second = std::min(at->second, op->complete);
   }
   std::vector<std::pair<Time, std::string_view>> in_order;
-  for (const auto& [version, seen] : orphans) in_order.emplace_back(seen, version);
+  in_order.reserve(first_seen.size());
+  for (const auto& [version, seen] : first_seen) in_order.emplace_back(seen, version);
   std::sort(in_order.rbegin(), in_order.rend());
+  return in_order;
+}
+
+StateId States::make_orphan(std::string_view version, const Operation& creator) {
+  StateId id = find_version(std::nullopt, version);
+  if (id == Match::none) by_version_.emplace(version, id = make(creator));
+  states_[id].creator = &creator;
+  states_[id].is_named = true;
+  return id;
+}
+
+// The latest deletes serve first. If this leaves an orphan without a delete, every assignment does.
+void States::match_tombstones(Positions plain_deletes, Orphans orphans) {
+  if (std::ranges::any_of(operations_, is_anonymous_delete)) {
+    for (const std::uint32_t i : plain_deletes) made_[i] = make(*operations_[i]);
+    return;
+  }
+  const auto in_order = find_orphans();
   std::sort(plain_deletes.begin(), plain_deletes.end(),
             [&](std::uint32_t a, std::uint32_t b) { return operations_[a]->invoke > operations_[b]->invoke; });
   auto next = in_order.begin();
@@ -104,13 +117,13 @@ void States::match_tombstones(Positions plain_deletes) {
     const Operation& op = *operations_[i];
     if (next == in_order.end() || op.invoke > next->first) {
       made_[i] = make(op);
-      continue;
+    } else if (orphans == Orphans::assigned) {
+      made_[i] = make_orphan((next++)->second, op);
+      has_guessed_orphans_ = plain_deletes.size() > 1;
+    } else {
+      made_[i] = make(op);
+      unassigned_orphans_.push_back(make_orphan((next++)->second, *operations_[plain_deletes.back()]));
     }
-    made_[i] = find_version(std::nullopt, next->second);
-    if (made_[i] == Match::none) by_version_.emplace(next->second, made_[i] = make(op));
-    states_[made_[i]].creator = &op;
-    states_[made_[i]].is_named = true;
-    ++next;
   }
 }
 

@@ -19,8 +19,15 @@ class States {
  public:
   static constexpr StateId initial = 0;  // the absence before any write
 
+  // An orphan is a tombstone that was seen before any delete with its version began. A delete with
+  // an unknown outcome has made it, and each of those has made at most one.
+  enum class Orphans : std::uint8_t {
+    assigned,    // each to its own delete: this can prove that an order exists
+    unassigned,  // all to the first delete, and each delete also makes a state without a name
+  };
+
   // Takes all operations of one key, which must outlive this object.
-  explicit States(std::span<const Operation* const> operations);
+  explicit States(std::span<const Operation* const> operations, Orphans orphans = Orphans::assigned);
 
   std::size_t size() const { return states_.size(); }
   // By position in `operations`. The state that a write made, or would have made if it took effect.
@@ -37,7 +44,11 @@ class States {
   // The state that the creator replaced if it is a compare-and-set, else Match::none.
   Match source(StateId id) const { return states_[id].source; }
 
-  bool has_guesses() const { return has_guesses_; }
+  // Whether another assignment of the orphans is possible.
+  bool has_guessed_orphans() const { return has_guessed_orphans_; }
+  std::span<const StateId> unassigned_orphans() const { return unassigned_orphans_; }
+
+  bool has_guesses() const { return has_guesses_; }  // about what an answer showed
   // Which state to take where several fit. `ignored`: none of them.
   enum class Guess : std::uint8_t { first, second, ignored };
   static StateId choose(const Match& match, Guess guess);
@@ -61,7 +72,9 @@ class States {
 
   StateId make(const Operation& creator);
   StateId find_version(const SameValue::MaybeText& value, std::string_view version) const;
-  void match_tombstones(Positions plain_deletes);
+  std::vector<std::pair<Time, std::string_view>> find_orphans() const;
+  StateId make_orphan(std::string_view version, const Operation& creator);
+  void match_tombstones(Positions plain_deletes, Orphans orphans);
   void match_answers();
   void match_by_value(Positions positions);
   std::vector<Begun> in_order_of_begin() const;
@@ -70,6 +83,8 @@ class States {
   std::vector<State> states_;
   std::vector<StateId> made_;
   std::vector<Match> shown_;
+  std::vector<StateId> unassigned_orphans_;
+  bool has_guessed_orphans_ = false;
   bool has_guesses_ = false;
   // A store that lost its revisions in a power failure uses them again.
   std::unordered_multimap<std::string_view, StateId> by_version_;

@@ -258,16 +258,23 @@ class KeyCheck {
   std::vector<Chain> chains_;
 };
 
+// What is wrong without the guesses is wrong with all others.
+KeyFinding check_without_guesses(std::span<const Operation* const> operations, const States& states,
+                                 SearchBudget& budget) {
+  KeyFinding finding = KeyCheck(operations, states, States::Guess::ignored).run();
+  if (finding.answer == Linearizable::no) return finding;
+  return search_register(operations, states, budget);
+}
+
 }  // namespace
 
 KeyFinding check_key(std::span<const Operation* const> operations, SearchBudget& budget) {
   const States states(operations);
   KeyFinding finding = KeyCheck(operations, states, States::Guess::first).run();
-  if (finding.answer == Linearizable::yes || !states.has_guesses()) return finding;
+  if (finding.answer == Linearizable::yes || !(states.has_guesses() || states.has_guessed_orphans())) return finding;
   if (KeyCheck(operations, states, States::Guess::second).run().answer == Linearizable::yes) return {};
-  // What is wrong without the guesses is wrong with all others.
-  finding = KeyCheck(operations, states, States::Guess::ignored).run();
-  return finding.answer == Linearizable::no ? finding : search_register(operations, states, budget);
+  if (!states.has_guessed_orphans()) return check_without_guesses(operations, states, budget);
+  return check_without_guesses(operations, States(operations, States::Orphans::unassigned), budget);
 }
 
 }  // namespace rift::chaos::check

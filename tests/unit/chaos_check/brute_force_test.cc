@@ -97,6 +97,41 @@ TEST(EveryOrder, AgreesAboutLists) { EXPECT_LT(compare<brute::List>({.model = Mo
 TEST(EveryOrder, AgreesAboutCounters) { EXPECT_EQ(compare<brute::Counter>({.model = Model::counter}, 5), 0); }
 TEST(EveryOrder, AgreesAboutStocks) { EXPECT_EQ(compare<brute::Register>({.model = Model::stock}, 6), 0); }
 
+// Unknown deletes, slow reads of their tombstones, and a last read that forces the tombstones to be
+// early. No store has made this history, so it is right only by chance.
+Drawn draw_unknown_deletes(Rng& rng) {
+  const auto span = [&](std::uint64_t longest) {
+    const auto from = static_cast<std::int64_t>(rng.below(12));
+    return Span{from, from + static_cast<std::int64_t>(rng.below(longest))};
+  };
+  const auto tombstone = [&] { return std::to_string(rng.below(3)); };
+  std::vector<Operation> ops = {rng.chance(0.5) ? write("a", span(4)) : cas({}, "a", span(4))};
+  for (std::uint64_t i = rng.between(2U, 3U); i > 0; --i) ops.push_back(unknown(erase("", span(1))));
+  for (std::uint64_t i = rng.between(1U, 3U); i > 0; --i) {
+    const std::string version = rng.chance(0.2) ? "" : tombstone();
+    const bool is_delete = !version.empty() && rng.chance(0.2);
+    ops.push_back(is_delete ? erase(version, span(12)) : absent(version, span(12)));
+  }
+  if (rng.chance(0.4)) ops.push_back(rng.chance(0.5) ? write("b", span(4)) : unknown(cas({}, "a", span(4))));
+  if (rng.chance(0.8)) ops.push_back(read("a", {20, 21}));
+  return {.ops = history(std::move(ops))};
+}
+
+TEST(EveryOrder, AgreesAboutUnknownDeletes) {
+  Rng rng(10);
+  std::uint64_t right = 0;
+  for (std::uint64_t round = 0; round < histories() && !HasFailure(); ++round) {
+    const Drawn drawn = draw_unknown_deletes(rng);
+    const bool expected = is_right<brute::Register>(drawn);
+    const KeyFinding found = check_drawn(drawn, Model::reg);
+    EXPECT_EQ(found.answer, expected ? Linearizable::yes : Linearizable::no) << found.reason << "\n" << show(drawn);
+    if (expected) expect_no_blame(drawn);
+    right += expected ? 1 : 0;
+  }
+  EXPECT_GT(right, histories() / 10);
+  EXPECT_LT(right, histories() - histories() / 10);
+}
+
 // Checks each history that needs the search with budgets from nothing upwards. Too small a budget
 // must never give an answer other than inconclusive.
 template <class Object>

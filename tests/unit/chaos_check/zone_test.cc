@@ -139,6 +139,28 @@ TEST(Zone, FindsTheDeleteOfAnAbsenceWithoutAVersion) {
   EXPECT_EQ(zone_finding(history({absent("t9", {0, 1}), unknown(erase("", {2, 3}))})).answer, Linearizable::no);
 }
 
+// The late delete began before the read of the tombstone ended, but after the tombstone was gone.
+TEST(Zone, TriesEachUnknownDeleteThatMayHaveMadeATombstone) {
+  const auto with_deletes_at = [](std::int64_t first, std::int64_t second) {
+    return zone_finding(history({unknown(erase("", {first, 20})), versioned(write("a", {4, 5}), "1"),
+                                 versioned(cas({}, "b", {6, 9}), "3"), absent("2", {9, 14}),
+                                 unknown(erase("", {second, 20})), versioned(read("b", {15, 17}), "3")}))
+        .answer;
+  };
+  EXPECT_EQ(with_deletes_at(0, 13), Linearizable::yes);
+  EXPECT_EQ(with_deletes_at(12, 13), Linearizable::no);
+}
+
+TEST(Zone, LetsAnUnknownDeleteMakeOnlyOneTombstone) {
+  const auto with_second_delete_at = [](std::int64_t second) {
+    return zone_finding(history({unknown(erase("", {0, 1})), absent("1", {2, 14}), absent("2", {2, 14}),
+                                 write("a", {8, 9}), unknown(erase("", {second, 20})), read("a", {15, 16})}))
+        .answer;
+  };
+  EXPECT_EQ(with_second_delete_at(9), Linearizable::yes);
+  EXPECT_EQ(with_second_delete_at(10), Linearizable::no);
+}
+
 TEST(Zone, JudgesAValueThatWasWrittenTwiceWhereTimesTellTheWritesApart) {
   const auto then = [](Operation read) {
     return zone_finding(history({write("a", {0, 1}), write("b", {2, 3}), write("a", {4, 5}), std::move(read)})).answer;
