@@ -99,6 +99,7 @@ Result<void> CpReplica::apply_committed(Round& round) {
       hash_check_.applied(entry.index);
       meter_.applied(entry.index, entry.payload.size());
       idle_log_.applied(entry.payload.size());
+      outgoing_.applied(entry.payload.size());
       core_.lag.applied(entry.index, entry.payload.size(), round.context.now);
       ++core_.counters.entries_applied;
       core_.counters.commands_applied += results.size();

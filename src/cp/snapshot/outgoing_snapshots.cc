@@ -100,15 +100,21 @@ Result<void> OutgoingSnapshots::drive(Round& round) {
   if (!sender_.is_sending() && !sender_.waiting().empty() && now >= next_start_) TRY(start(round));
   if (const auto offer = sender_.offer_due(core_.raft.term(), now))
     core_.send(sender_.to(), env::Lane::data, *offer, round.turn);
-  auto chunk = TRY(sender_.next_chunk(now));
-  if (!chunk) return {};
-  if (TRY(is_readable(*chunk, core_.space, round.turn))) {
+  return send_chunks(round);
+}
+
+Result<void> OutgoingSnapshots::send_chunks(Round& round) {
+  for (bool is_first = true;; is_first = false) {
+    auto chunk = TRY(sender_.next_chunk(round.context.now));
+    if (!chunk) return {};
+    if (!TRY(is_readable(*chunk, core_.space, round.turn))) {
+      LOG_WARN(round.turn.log(), "cp.snapshot_misread", "group={}: the transfer begins again", core_.options.name);
+      end(false);
+      return {};
+    }
+    if (!is_first) MARK(round.turn.recorder(), "cp.snapshot_outruns_the_log");
     core_.send(sender_.to(), env::Lane::bulk, std::move(*chunk), round.turn);
-  } else {
-    LOG_WARN(round.turn.log(), "cp.snapshot_misread", "group={}: the transfer begins again", core_.options.name);
-    end(false);
   }
-  return {};
 }
 
 // Drops the requests of nodes that have left the group. Ends a snapshot if its receiver has left,

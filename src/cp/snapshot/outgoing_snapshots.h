@@ -20,6 +20,7 @@ class OutgoingSnapshots {
   void want(const SnapshotSender::Want& want) { sender_.want(want); }
   void on_pull(NodeId from, const wire::SnapshotPull& pull, Time now) { sender_.pull(from, pull, now); }
   void on_done(NodeId from, const wire::SnapshotDone& done, Time now);
+  void applied(std::size_t entry_bytes) { sender_.log_grew(entry_bytes); }
   // Sends what is due. Call this once per verb, after the core's effects.
   Result<void> drive(Round& round);
   void cancel();                     // this replica's state may be wrong
@@ -41,6 +42,7 @@ class OutgoingSnapshots {
   LogIndex needed_by_newcomers(const LogMeter& meter, Turn& turn);
   void drop_stale_requests(Round& round);
   Result<void> start(Round& round);
+  Result<void> send_chunks(Round& round);
   void end(bool installed);
 
   Core& core_;

@@ -18,7 +18,7 @@ struct SnapshotLimits {
   // A receiver syncs after this many bytes, so that no sync keeps others waiting for long.
   std::size_t unsynced_bytes_max = limits::mebi;
   std::size_t chunk_records_max = 4096;
-  // The least time between two chunks; the leader serves others in between.
+  // The time between two chunks while the log grows slowly; the leader serves others in between.
   Duration chunk_interval = std::chrono::microseconds(250);
   // The time after which an unanswered offer or pull is sent again.
   Duration repeat = std::chrono::milliseconds(500);
@@ -32,6 +32,8 @@ struct SnapshotLimits {
   // The most that is sent but not known to be on the receiver's disk. A receiver keeps early
   // chunks up to this size, plus one log entry.
   std::size_t ahead_bytes_max() const { return 8 * unsynced_bytes_max; }
+  // The most that the leader sends at once to outrun its log.
+  std::size_t burst_bytes_max() const { return 2 * unsynced_bytes_max; }
 };
 
 // Describes the state in one consistent view: index, term, log time and configuration of its

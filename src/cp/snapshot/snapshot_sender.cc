@@ -9,7 +9,7 @@ namespace rift::cp {
 namespace {
 
 // A chunk is not sent again before a link of 2 Mbit/s could have delivered it.
-constexpr std::int64_t slowest_bytes_per_second = 256 * 1024;
+constexpr std::int64_t slowest_bytes_per_second = std::int64_t{256} * 1024;
 // How long chunks may queue in the transport, which sends no faster than the link carries and
 // always needs something to send. Large answers share the lane, and wait for the same queue.
 constexpr Duration queue_before_the_lane = std::chrono::milliseconds(300);
@@ -62,6 +62,7 @@ Result<bool> SnapshotSender::start(const Want& want, PartitionId partition, std:
   restart();
   next_read_ = progress_at_ = pulled_at_ = now;
   offered_at_ = now - limits_.repeat;
+  owed_bytes_ = 0;
   is_pulled_ = false;
   offer_has_size_ = false;
   one_by_one_ = true;
@@ -142,11 +143,18 @@ bool SnapshotSender::may_send() const {
   return end - offset_of(wanted_) < window_.bytes() && unsynced < limits_.ahead_bytes_max();
 }
 
+void SnapshotSender::log_grew(std::size_t bytes) {
+  owed_bytes_ = std::min(owed_bytes_ + 2 * static_cast<std::int64_t>(bytes),
+                         static_cast<std::int64_t>(limits_.burst_bytes_max()));
+}
+
 Result<std::optional<wire::SnapshotChunk>> SnapshotSender::next_chunk(Time now) {
-  if (!may_send() || now < next_read_) return std::optional<wire::SnapshotChunk>();
+  if (!may_send() || (now < next_read_ && owed_bytes_ <= 0)) return std::optional<wire::SnapshotChunk>();
   next_read_ = now + limits_.chunk_interval;
   const SnapshotReader::Position begin = reader_->position();
   auto chunk = TRY(reader_->next());
+  const auto bytes = static_cast<std::int64_t>(reader_->position().offset - begin.offset);
+  owed_bytes_ = std::max<std::int64_t>(owed_bytes_, 0) - bytes;
   chunk.id = id_;
   chunk.number = next_number();
   sent_.push_back({.begin = begin, .sent = now});

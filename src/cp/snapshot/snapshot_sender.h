@@ -54,7 +54,10 @@ class SnapshotSender {
   // The offer, if it is time to send it again: the receiver has not started yet.
   std::optional<wire::SnapshotOffer> offer_due(Term term, Time now);
   void pull(NodeId from, const wire::SnapshotPull& pull, Time now);
-  // The next chunk, if the window and the pace allow one.
+  // The leader has applied an entry of this size, which the receiver will need after the snapshot.
+  void log_grew(std::size_t bytes);
+  // The next chunk, if the window and the pace allow one. The pace is one chunk per interval, or
+  // twice the growth of the log if that is more: the leader holds only so much log.
   Result<std::optional<wire::SnapshotChunk>> next_chunk(Time now);
   bool is_current(NodeId from, std::uint64_t id) const { return is_sending() && from == current_.peer && id == id_; }
   bool is_over(Time now) const;  // there was no progress, or no pull, for too long
@@ -94,7 +97,8 @@ class SnapshotSender {
   std::uint64_t first_number_ = 1;
   std::uint64_t wanted_ = 1;  // the receiver has every chunk below this number
   SendWindow window_;
-  Time next_read_{};             // earliest time of the next chunk
+  Time next_read_{};             // earliest time of the next chunk, unless bytes are owed
+  std::int64_t owed_bytes_ = 0;  // for the growth of the log; negative: the last chunk was larger
   Time progress_at_{};           // when the receiver last acknowledged a new chunk
   Time pulled_at_{};             // its last pull
   Time offered_at_{};            // the last offer

@@ -45,6 +45,7 @@ LogIndex LogMeter::excess_for_newcomer(std::uint64_t state_bytes) const {
 LogIndex LogMeter::excess_over(std::uint64_t bytes_max, std::uint64_t entries_max) const {
   LogIndex excess = floor_;
   if (entries() > entries_max) excess = LogIndex(applied_.value() - entries_max);
+  if (bytes_ <= bytes_max) return excess;
   std::size_t kept = 0;
   for (auto piece = pieces_.rbegin(); piece != pieces_.rend(); ++piece) {
     kept += piece->bytes;

@@ -73,6 +73,34 @@ TEST_F(Sender, AStateOnItsWayIsTooOldForWhoCameBackSince) {
   EXPECT_TRUE(sender.is_too_old());
 }
 
+// The receiver acknowledges each chunk at once, so only the pace limits the sender.
+TEST_F(Sender, SendsOneChunkPerIntervalOrTwiceTheGrowthOfTheLog) {
+  for (int i = 0; i < 200; ++i) group.write(put("key" + std::to_string(i), std::string(50, 'x')));
+  const SnapshotLimits limits{.chunk_bytes = 200, .unsynced_bytes_max = 500};
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    Rng rng(seed);
+    sender = SnapshotSender(limits);
+    sender.want({.peer = peer});
+    ASSERT_TRUE(start(sender.waiting().front()));
+    sender.pull(peer, {.id = id, .number = 1, .durable = true}, now);
+    for (bool is_over = false; !is_over; now += limits.chunk_interval) {
+      const std::size_t growth = rng.chance(0.5) ? 0 : rng.below(limits.burst_bytes_max());
+      sender.log_grew(growth);
+      std::size_t sent = 0, chunks = 0;
+      while (const auto chunk = MUST(sender.next_chunk(now))) {
+        for (const auto& record : chunk->records) sent += record.key.size() + record.value.size();
+        ++chunks;
+        is_over = chunk->last;
+        sender.pull(peer, {.id = id, .number = chunk->number + 1, .durable = true}, now);
+      }
+      const std::size_t due = std::min(2 * growth, limits.burst_bytes_max());
+      ASSERT_GE(chunks, 1U) << seed;
+      ASSERT_TRUE(chunks == 1 || sent < due + limits.chunk_bytes) << seed << ": " << sent << " for " << growth;
+      ASSERT_TRUE(is_over || sent + limits.chunk_bytes >= due) << seed << ": " << sent << " for " << growth;
+    }
+  }
+}
+
 // An older receiver reports neither what is on its disk nor that it repeats a request, and drops
 // chunks that it has not requested.
 TEST_F(Sender, AnOlderNodeGetsEachChunkWhenItAsksForIt) {

@@ -285,6 +285,28 @@ TEST_F(Snapshots, ALogSmallerThanTheStateOnItsWayIsKept) {
   EXPECT_EQ(large.replica(away).status().counters.at("snapshots_installed"), 1U);
 }
 
+// The long interval stands for the long rounds of a busy leader. At one chunk per round, the log
+// would outgrow the state before the transfer ends.
+TEST_F(Snapshots, ItOutrunsTheLogOfABusyLeader) {
+  CpReplica::Options options = small_logs();
+  options.compaction.hold_bytes_max = 1;
+  options.snapshot = {.chunk_bytes = 500, .chunk_interval = 1s};
+  options.history.revisions_max = 4;
+  Group busy({}, options);
+  const NodeId away = busy.follower_of(busy.elect());
+  busy.crash(away, Crash::kill);
+  const auto write_large = [&](int key) { return busy.write(put(std::to_string(key), std::string(500, 'v'))).outcome; };
+  for (int i = 0; i < 100; ++i) ASSERT_EQ(write_large(i), Outcome::done);
+  MUST(busy.restart(away));
+  busy.run_for(200ms);
+  const auto installed = [&] { return busy.replica(away).status().counters.at("snapshots_installed"); };
+  ASSERT_EQ(installed(), 0U);
+  for (int i = 0; i < 80; ++i) ASSERT_EQ(write_large(0), Outcome::done);
+  ASSERT_EQ(installed(), 1U) << "before the log is as large as the state";
+  busy.expect_convergence();
+  EXPECT_EQ(installed(), 1U);
+}
+
 // The log is compacted beyond the snapshot while that is in transit, again and again. The leader
 // must start another transfer, whether it first learns that the snapshot is installed or that the
 // follower needs later entries.
