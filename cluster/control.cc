@@ -26,7 +26,7 @@ namespace {
 
 using asio::local::stream_protocol;
 
-constexpr std::size_t line_bytes_max = 1024 * 1024;
+constexpr std::size_t line_bytes_max = std::size_t{1024} * 1024;
 constexpr auto accept_retry = std::chrono::milliseconds(100);
 constexpr auto control_look_period = std::chrono::seconds(1);
 

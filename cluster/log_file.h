@@ -8,7 +8,7 @@
 namespace rift::cluster {
 
 // The limit for the file, and for its PATH.1.
-constexpr std::uint64_t log_bytes_max = 16 * 1024 * 1024;
+constexpr std::uint64_t log_bytes_max = std::uint64_t{16} * 1024 * 1024;
 
 // Does nothing if the file is not longer than `bytes_max`. Lines that are written during the copy
 // are lost.

@@ -84,7 +84,7 @@ std::string other_address(const Plan& plan) {
     for (const Use& use : uses) named.insert(node.*use.address);
   }
   for (const unsigned port : free_ports(named.size() + 1)) {
-    const std::string address = fmt::format("127.0.0.1:{}", port);
+    std::string address = fmt::format("127.0.0.1:{}", port);
     if (!named.contains(address)) return address;
   }
   return {};

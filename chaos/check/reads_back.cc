@@ -52,6 +52,7 @@ void find_broken(std::vector<Read> reads, std::vector<std::uint64_t>& broken) {
   std::stable_sort(reads.begin(), reads.end(),
                    [](const Read& a, const Read& b) { return a.op->invoke < b.op->invoke; });
   std::vector<Read*> by_end;
+  by_end.reserve(reads.size());
   for (Read& read : reads) by_end.push_back(&read);
   std::stable_sort(by_end.begin(), by_end.end(),
                    [](const Read* a, const Read* b) { return a->op->complete < b->op->complete; });

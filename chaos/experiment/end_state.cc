@@ -215,6 +215,7 @@ Result<std::vector<check::LedgerRow>> read_ledgers(RiftSystem& system, const std
     }
   }
   std::vector<check::LedgerRow> list;
+  list.reserve(rows.size());
   for (auto& [id, row] : rows) list.push_back(std::move(row));
   return list;
 }

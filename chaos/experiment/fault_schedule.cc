@@ -39,12 +39,7 @@ bool takes_unsynced(const InjectedFault& injected, topology::Durability durabili
 
 FaultSchedule::FaultSchedule(const Experiment& experiment, System& system, load::Recorder& recorder,
                              const Observation& seen, Rng rng)
-    : experiment_(experiment),
-      steps_(experiment.steps),
-      system_(system),
-      recorder_(recorder),
-      seen_(seen),
-      rng_(std::move(rng)) {
+    : experiment_(experiment), steps_(experiment.steps), system_(system), recorder_(recorder), seen_(seen), rng_(rng) {
   for (std::size_t i = 0; i < steps_.size(); ++i)
     events_.insert({.at = Time(steps_[i].at), .is_end = false, .step = i});
 }
@@ -392,6 +387,7 @@ std::vector<check::LinkProof> FaultSchedule::links() const {
     }
   }
   std::vector<check::LinkProof> all;
+  all.reserve(links.size());
   for (const auto& [link, proof] : links) all.push_back(proof);
   return all;
 }

@@ -59,6 +59,7 @@ Result<void> await_service(const std::string& endpoint, const std::vector<topolo
 // page where nothing is wrong. So nothing is lost if this fails.
 void lead_from_first_owners(const std::map<NodeId, std::string>& endpoints, const Prepared& prepared) {
   std::vector<std::string> addresses;
+  addresses.reserve(endpoints.size());
   for (const auto& [node, address] : endpoints) addresses.push_back(address);
   for (const topology::KeyspaceSpec& spec : prepared.keyspaces) {
     const topology::Keyspace& keyspace = *prepared.map->find(spec.name);

@@ -18,11 +18,11 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr std::size_t read_bytes = 64 * 1024;
+constexpr std::size_t read_bytes = std::size_t{64} * 1024;
 constexpr std::size_t read_bytes_min = 1024;   // on a slow line
 constexpr std::size_t reads_per_second = 100;  // so one read takes about 10 ms of a slow line
 // Above this, the source is not read, so that TCP slows the sender down.
-constexpr std::size_t delayed_bytes_max = 64 * 1024 * 1024;
+constexpr std::size_t delayed_bytes_max = std::size_t{64} * 1024 * 1024;
 
 // One direction of a connection: reads bytes, waits for the delay, writes them. While a cut blocks
 // it, it keeps what it has and reads nothing more.

@@ -76,7 +76,7 @@ std::map<NodeId, std::string> client_endpoints(const cluster::Plan& plan) {
   return endpoints;
 }
 
-Result<std::unique_ptr<LocalCluster>> LocalCluster::up(LocalClusterOptions options) {
+Result<std::unique_ptr<LocalCluster>> LocalCluster::up(const LocalClusterOptions& options) {
   auto result = std::unique_ptr<LocalCluster>(new LocalCluster());
   std::error_code error;
   const std::string wanted = options.dir.empty() ? cluster::default_folder(options.name) : options.dir;

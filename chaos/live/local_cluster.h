@@ -45,7 +45,7 @@ class LocalCluster {
  public:
   // Starts every node and returns when all of them listen. Fails with already_exists if a
   // supervisor already runs in the folder.
-  static Result<std::unique_ptr<LocalCluster>> up(LocalClusterOptions options);
+  static Result<std::unique_ptr<LocalCluster>> up(const LocalClusterOptions& options);
   ~LocalCluster();  // stops the nodes with SIGTERM
 
   cluster::Supervisor& supervisor() { return *supervisor_; }

@@ -102,6 +102,7 @@ Result<std::vector<HealedCut>> Network::heal(const std::string& name) {
   }
   TRY(reshape());
   std::vector<HealedCut> healed;
+  healed.reserve(ended.size());
   for (const auto& [cut_name, active] : ended) {
     healed.push_back({.cut = active.cut, .links = proof_of(active)});
   }
@@ -231,6 +232,7 @@ std::vector<LinkState> Network::show() const {
   const Lock lock(mutex_);
   std::vector<LinkState> result;
   const std::vector<LinkId> links = links_->links();
+  result.reserve(links.size());
   for (const LinkId link : links) result.push_back(state_of(link));
   for (const LinkId link : links) {
     if (link.from != NodeId()) continue;

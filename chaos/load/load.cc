@@ -63,8 +63,8 @@ Result<std::unique_ptr<Load>> Load::create(const LoadOptions& options, Recorder&
 Load::Load(const LoadOptions& options, Recorder& recorder, Store& store)
     : options_(options), recorder_(recorder), store_(store) {
   std::uint64_t id = options.first_client;
-  const double rate =
-      static_cast<double>(options.client_count() / options.keyspaces.size()) / to_seconds(options.period);
+  const std::size_t clients_per_keyspace = options.client_count() / options.keyspaces.size();
+  const double rate = static_cast<double>(clients_per_keyspace) / to_seconds(options.period);
   for (std::size_t keyspace = 0; keyspace < options_.keyspaces.size(); ++keyspace) {
     options_.keyspaces[keyspace].rate = rate;
     options_.keyspaces[keyspace].next_item = [this, keyspace](std::uint64_t cart) {
@@ -128,7 +128,7 @@ void Load::send(Worker& worker, Recorder::Ticket ticket, std::shared_ptr<Action>
                 .node = action->record.node,
                 .request = action->request,
                 .txn_form = options_.keyspaces[worker.keyspace].txn_form};
-  store_.submit(ask, [this, &worker, ticket, action](const Response& response, Time now) {
+  store_.submit(ask, [this, &worker, ticket, action = std::move(action)](const Response& response, Time now) {
     std::optional<caller::Operation> next;
     if (action->next) {
       next = action->next(response, action->record);

@@ -179,6 +179,7 @@ std::string count_kinds(std::span<const InjectedFault> injected, Time end_of_run
     from = std::min(from, one.begin), to = std::max(to, end_of(one, end_of_run));
   }
   std::vector<std::string> parts;
+  parts.reserve(counts.size());
   for (const auto& [names, count] : counts) parts.push_back(counted(count, names.first, names.second));
   return fmt::format("within {} the cluster went through {}", in_seconds(to - from), listed(parts));
 }

@@ -29,7 +29,7 @@ class Latencies {
 
  private:
   static constexpr double per_doubling = 8;
-  std::array<std::uint32_t, 27 * 8> counts_{};
+  std::array<std::uint32_t, std::size_t{27} * 8> counts_{};
   std::uint64_t total_ = 0;
 };
 

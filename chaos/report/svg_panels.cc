@@ -60,7 +60,8 @@ std::string fault(const Panel& panel, const check::Timeline& timeline) {
     for (std::size_t at = 0; at < shown; ++at) {
       const bool is_alone_in_row = at + 1 == shown && at % per_row == 0;
       const double x = from + column / 2 + (per_row == 1 || is_alone_in_row ? 0 : at % per_row == 0 ? -20 : 20);
-      const double y = panel_middle + (static_cast<double>(at / per_row) - (rows - 1) / 2) * 2.2 * radius;
+      const std::size_t row = at / per_row;
+      const double y = panel_middle + (static_cast<double>(row) - (rows - 1) / 2) * 2.2 * radius;
       out += node_svg(x, y, radius, timeline.side_of(nodes[at]), to_string(nodes[at]));
       if (panel.groups.size() == 1)
         out += fmt::format("<path d='M{:.1f} {:.1f}l10 10m0 -10l-10 10' class='strike'/>", x + radius + 4, y - 5);

@@ -81,6 +81,7 @@ std::string listed(const std::vector<std::string>& things) {
 
 std::string listed(const std::vector<NodeId>& nodes) {
   std::vector<std::string> names;
+  names.reserve(nodes.size());
   for (const NodeId node : nodes) names.push_back(to_string(node));
   return listed(names);
 }

@@ -86,7 +86,7 @@ void SimNetwork::Port::forget(NodeId peer) {
 
 bool SimNetwork::Port::send(NodeId peer, env::Lane lane, Bytes frame) {
   if (fuse_ != nullptr && !fuse_->step()) return true;  // the node died before it could send
-  return network_.send(node_, peer, lane, std::move(frame));
+  return network_.send(node_, peer, lane, frame);
 }
 
 void SimNetwork::dial(NodeId from, NodeId peer) {
@@ -158,7 +158,7 @@ void SimNetwork::answer(env::ConnectionId id, env::Admission admission) {
   });
 }
 
-bool SimNetwork::send(NodeId from, NodeId peer, env::Lane lane, Bytes frame) {
+bool SimNetwork::send(NodeId from, NodeId peer, env::Lane lane, const Bytes& frame) {
   const auto current = current_.find(Key(from, peer, lane));
   const bool is_up = current != current_.end() && connections_.at(current->second).up;
   if (!is_up && tap_) tap_(from, peer, frame, std::nullopt);

@@ -116,7 +116,7 @@ class SimNetwork {
   void try_again(const Key& key, std::uint64_t dial_number);
   void offer(env::ConnectionId id);
   void answer(env::ConnectionId id, env::Admission admission);
-  bool send(NodeId from, NodeId peer, env::Lane lane, Bytes frame);
+  bool send(NodeId from, NodeId peer, env::Lane lane, const Bytes& frame);
   bool make_room(Connection& connection, env::Lane lane, std::size_t bytes);
   Time arrival_of_next(Connection& connection, std::size_t bytes);
   Duration slowness(const Connection& connection, std::size_t bytes);

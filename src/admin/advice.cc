@@ -56,6 +56,7 @@ struct Read {
 // connections. Returns the reads that were done.
 std::vector<Read> keep_served(Client& client, const std::vector<Read>& reads) {
   std::vector<caller::Operation> operations;
+  operations.reserve(reads.size());
   for (const Read& read : reads) operations.push_back(read.operation);
   const std::vector<Answer> answers = client.execute_all(std::move(operations));
   std::vector<Read> served;

@@ -90,7 +90,7 @@ Result<topology::Catalog> ask_any(const std::vector<std::string>& endpoints, Ask
 }
 
 // A former member that left in order knows that it left, and has handed over its ap records.
-Result<void> check_was_not_lost(NodeId node, const topology::Catalog& map, const std::string& address) {
+Result<void> check_may_return(NodeId node, const topology::Catalog& map, const std::string& address) {
   const topology::Catalog own = TRY(AdminClient(address).catalog());
   const topology::Member* self = own.member(node);
   if (own.epoch >= map.epoch || self == nullptr) return {};
@@ -199,7 +199,7 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
                       fmt::format("{} at {} belongs to another cluster, {}", to_string(newcomer.identity.node), address,
                                   to_string(newcomer.identity.cluster)));
   if (known == nullptr && !newcomer.identity.cluster.is_zero())
-    TRY(check_was_not_lost(newcomer.identity.node, map, address));
+    TRY(check_may_return(newcomer.identity.node, map, address));
   TRY(check_can_read(map, address));
   return admit({.kind = MemberChange::Kind::add,
                 .member = {.node = newcomer.identity.node,
@@ -211,7 +211,8 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
 }
 
 Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnLoss on_loss) const {
-  const topology::Catalog map = TRY(survey()).catalog;
+  const Survey seen = TRY(survey());
+  const topology::Catalog& map = seen.catalog;
   const topology::Member* known = map.member(node);
   if (known == nullptr) return rift::fail(Code::invalid, to_string(node) + " is not a member of this cluster");
   if (address.empty()) address = known->client_address;
@@ -231,7 +232,6 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
     // No flag passes the rules of the map. So they come first, and nobody accepts a loss in vain.
     TRY(topology::replace_member(map, renewed));
     if (on_loss == OnLoss::refuse) {
-      const Survey seen = TRY(survey());
       TRY(check_not_overloaded(seen, node));
       const auto old = seen.nodes.find(node);
       if (old != seen.nodes.end() && old->second && old->second->status.identity.disk == known->disk)
@@ -252,7 +252,7 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
 }
 
 Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const Tell& show) const {
-  const auto changed = change({.kind = MemberChange::Kind::remove, .member = {}, .node = node, .instead_of = {}});
+  auto changed = change({.kind = MemberChange::Kind::remove, .member = {}, .node = node, .instead_of = {}});
   if (!changed) {
     auto map = changed.error().code == Code::invalid ? catalog() : changed;
     if (!is_forgotten(map, node)) return changed;

@@ -80,6 +80,7 @@ std::string route_of(const Move& move) {
 
 std::vector<std::string> partitions_of(const std::vector<Move>& moves) {
   std::vector<std::string> names;
+  names.reserve(moves.size());
   for (const Move& move : moves) names.push_back(move.partition);
   return names;
 }

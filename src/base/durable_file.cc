@@ -86,7 +86,7 @@ Result<void> write_durably(const std::string& path, ByteView content, Readers re
 Result<void> sync_folder(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (descriptor < 0) return cannot_write(path);
-  const Result<void> synced = ::fsync(descriptor) == 0 ? Result<void>() : cannot_write(path);
+  Result<void> synced = ::fsync(descriptor) == 0 ? Result<void>() : cannot_write(path);
   ::close(descriptor);
   return synced;
 }

@@ -18,7 +18,7 @@
 namespace rift {
 namespace {
 
-constexpr std::size_t waiting_bytes_max = 1024 * 1024;
+constexpr std::size_t waiting_bytes_max = std::size_t{1024} * 1024;
 constexpr std::size_t line_overhead_bytes = 128;
 constexpr Duration flush_patience = std::chrono::milliseconds(100);
 constexpr Duration close_patience = std::chrono::seconds(1);

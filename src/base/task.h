@@ -14,6 +14,7 @@ class Task {
  public:
   Task() = default;
   template <class F>
+  // NOLINTNEXTLINE(bugprone-forwarding-reference-overload): the constraint excludes Task
   requires(!std::is_same_v<std::remove_cvref_t<F>, Task>) Task(F&& function)
       : body_(std::make_unique<Body<std::remove_cvref_t<F>>>(std::forward<F>(function))) {}
 

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdint>
 #include <cstring>
 
 #include <fmt/format.h>
@@ -62,7 +63,7 @@ Result<std::vector<char>> read_rest(std::FILE* file, const std::string& name) {
 
 Result<std::vector<char>> to_utf8(std::vector<char> bytes, const std::string& encoding, const std::string& name) {
   const iconv_t converter = ::iconv_open("UTF-8", encoding.c_str());
-  if (converter == reinterpret_cast<iconv_t>(-1))
+  if (reinterpret_cast<std::intptr_t>(converter) == -1)
     return fail(Code::invalid, fmt::format("unknown encoding '{}'; `iconv -l` lists the valid names", encoding));
   std::vector<char> text(bytes.size() + bytes.size() / 2 + 16);
   char* from = bytes.data();

@@ -28,12 +28,10 @@ void Router::learn(PartitionId partition, NodeId from, const Response& response)
   if (response.code == Code::unreachable || response.code == Code::disconnected) return;
   suspects_.erase(from);
   const NodeId leader = response.receipt.leader;
-  if (response.code == Code::no_leader) {
-    leaders_.erase(partition);
-  } else if (leader != NodeId()) {
+  if (leader != NodeId() && response.code != Code::no_leader) {
     leaders_[partition] = leader;
-  } else if (response.code == Code::not_leader || response.code == Code::leadership_lost ||
-             response.code == Code::wrong_node) {
+  } else if (response.code == Code::no_leader || response.code == Code::not_leader ||
+             response.code == Code::leadership_lost || response.code == Code::wrong_node) {
     leaders_.erase(partition);  // wrong_node: it may have left the group
   }
 }

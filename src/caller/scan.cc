@@ -44,10 +44,10 @@ Result<Scan> Scan::create(ScanRange range, const topology::Keyspace& keyspace) {
   if (keyspace.mode == Mode::cp)
     return fail(Code::invalid, keyspace.name + " is a cp keyspace: continue the scan from a key, not from a cursor");
   Position from = TRY(parse_cursor(range.cursor, keyspace));
-  return Scan(std::move(range), keyspace, std::move(from));
+  return Scan(std::move(range), keyspace, from);
 }
 
-Scan::Scan(ScanRange range, const topology::Keyspace& keyspace, Position from)
+Scan::Scan(ScanRange range, const topology::Keyspace& keyspace, const Position& from)
     : range_(std::move(range)), by_hash_(keyspace.mode == Mode::ap) {
   for (const topology::Partition& partition : keyspace.partitions) {
     if (partition.id < from.partition) continue;

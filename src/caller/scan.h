@@ -65,7 +65,7 @@ class Scan {
     PartitionId partition{};
     Bytes key{};
   };
-  Scan(ScanRange range, const topology::Keyspace& keyspace, Position from);
+  Scan(ScanRange range, const topology::Keyspace& keyspace, const Position& from);
   static Result<Position> parse_cursor(const std::string& text, const topology::Keyspace& keyspace);
   struct Cursor {
     Bytes next{};

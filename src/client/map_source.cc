@@ -11,7 +11,7 @@ constexpr Duration deadline_max = std::chrono::milliseconds(2800);
 
 }  // namespace
 
-MapSource::MapSource(std::vector<std::string> endpoints, std::string pin)
+MapSource::MapSource(std::vector<std::string> endpoints, const std::string& pin)
     : endpoints_(pin.empty() ? std::move(endpoints) : std::vector{pin}),
       is_pinned_(!pin.empty()),
       deadline_(deadline_min) {}

@@ -16,7 +16,7 @@ namespace rift::client {
 class MapSource {
  public:
   // With a pin, only that address is asked.
-  MapSource(std::vector<std::string> endpoints, std::string pin);
+  MapSource(std::vector<std::string> endpoints, const std::string& pin);
 
   struct Question {
     std::string address;

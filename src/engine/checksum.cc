@@ -3,6 +3,7 @@
 // The checksums are the same.
 #include "base/hash.h"
 
+// NOLINTNEXTLINE(clang-diagnostic-reserved-identifier): the linker's --wrap sets the name
 extern "C" std::uint32_t __wrap__ZN7rocksdb6crc32c6ExtendEjPKcm(std::uint32_t seed, const char* data,
                                                                 std::size_t size) {
   return rift::crc32c({data, size}, seed);

@@ -181,6 +181,7 @@ Result<std::uint64_t> salvage_if_due(const Options& options, Database& database,
   if (!table) return last;
   const auto record_gaps = [&](const std::vector<env::Range>& gaps) -> Result<void> {
     std::vector<Options::DataLossRecord> records;
+    records.reserve(gaps.size());
     for (const env::Range& gap : gaps)
       records.push_back({.key = options.salvage->gap_prefix + gap.first, .value = Bytes(gap.last)});
     TRY(write_losses(records, last + 1, database));

@@ -107,8 +107,8 @@ class FaultyDirectory final : public rocksdb::FSDirectoryWrapper {
 // RocksDB's own log file does not pass here. Nobody relies on its content.
 class FaultyFiles final : public rocksdb::FileSystemWrapper {
  public:
-  FaultyFiles(std::shared_ptr<rocksdb::FileSystem> target, DiskFaults& faults)
-      : FileSystemWrapper(std::move(target)), faults_(faults) {}
+  FaultyFiles(const std::shared_ptr<rocksdb::FileSystem>& target, DiskFaults& faults)
+      : FileSystemWrapper(target), faults_(faults) {}
   const char* Name() const override { return "rift.faulty_files"; }
 
   IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,

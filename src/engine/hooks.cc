@@ -308,7 +308,7 @@ class Hooks::Files final : public rocksdb::FileSystemWrapper {
   // result includes the reserved space, which is kept for that flush.
   rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions& options, std::uint64_t* bytes,
                                  rocksdb::IODebugContext* context) override {
-    const auto status = FileSystemWrapper::GetFreeSpace(path, options, bytes, context);
+    auto status = FileSystemWrapper::GetFreeSpace(path, options, bytes, context);
     if (status.ok()) *bytes = listener_->parts().room.free();
     return status;
   }

@@ -60,6 +60,7 @@ class OptionalText {
   OptionalText() { text_.block_ = Text::no_text(); }
   OptionalText(std::nullopt_t) : OptionalText() {}
   template <std::convertible_to<Text> From>
+  // NOLINTNEXTLINE(bugprone-forwarding-reference-overload): an OptionalText does not convert to Text
   OptionalText(From&& text) : text_(std::forward<From>(text)) {}
 
   bool has_value() const { return text_.block_ != Text::no_text(); }
@@ -69,7 +70,7 @@ class OptionalText {
   Text& operator*() { return text_; }
   const Text* operator->() const { return &text_; }
 
-  Text value_or(Text other) const { return has_value() ? text_ : std::move(other); }
+  Text value_or(const Text& other) const { return has_value() ? text_ : other; }
   Text& emplace() { return text_ = Text(); }
   void reset() { *this = OptionalText(); }
 

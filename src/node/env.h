@@ -46,7 +46,7 @@ struct Options {
   NodeId self;
   // Peers to dial at another address than the map's, for example through a proxy.
   std::map<NodeId, std::string> dial;
-  std::size_t cache_bytes_max = 64 * 1024 * 1024;  // of the RecordCache
+  std::size_t cache_bytes_max = std::size_t{64} * 1024 * 1024;  // of the RecordCache
   cp::Tuning cp{};
   bool check_invariants = false;  // after every verb; tests and simulator
   ap::Tuning ap{};

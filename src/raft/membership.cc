@@ -9,7 +9,7 @@ namespace rift::raft {
 // Refuses every change until this leader has committed an entry of its own term: before that, the
 // change of an older leader may still be committed without its knowledge. One change at a time: a
 // joint configuration is left before the next change begins.
-Result<LogIndex> Raft::change_config(Config target, const Context& context) {
+Result<LogIndex> Raft::change_config(const Config& target, const Context& context) {
   auto* leader = std::get_if<Leader>(&state_);
   if (leader == nullptr || leader->transfer_to != NodeId(0))
     return fail(Code::not_leader, "this replica is not the leader");

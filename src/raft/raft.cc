@@ -84,11 +84,11 @@ Result<void> validate(const Restored& restored) {
 Result<Raft> Raft::create(Options options, Restored restored, Rng rng, Time now) {
   TRY(validate(options));
   TRY(validate(restored));
-  return Raft(std::move(options), std::move(restored), rng, now);
+  return Raft(options, std::move(restored), rng, now);
 }
 
 Raft::Raft(Options options, Restored restored, Rng rng, Time now)
-    : options_(std::move(options)),
+    : options_(options),
       hard_state_(restored.hard_state),
       log_(restored),
       configs_(std::move(restored.configs)),

@@ -105,7 +105,7 @@ class Raft {
   // result transfers its leadership. Returns the index of the newest config entry.
   // Code::overloaded: try again later, because a change is under way, the leader has committed
   // nothing in its term, or a new voter lags.
-  Result<LogIndex> change_config(Config target, const Context& context);
+  Result<LogIndex> change_config(const Config& target, const Context& context);
   // Moves the start of the log. Call it before the entries below first_index are erased: the term
   // of the last one is still read. Code::invalid: not all of them are applied.
   Result<void> compacted(LogIndex first_index, const Context& context);

@@ -159,7 +159,7 @@ std::shared_ptr<const void> Turn::take_receive_slot() {
   if (places == nullptr) return nullptr;
   const Lock lock(places->mutex);
   if (!places->incoming.expired()) return nullptr;
-  const std::shared_ptr<const void> slot = std::make_shared<char>();
+  std::shared_ptr<const void> slot = std::make_shared<char>();
   places->incoming = slot;
   return slot;
 }

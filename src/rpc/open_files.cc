@@ -9,7 +9,7 @@ namespace rift::rpc {
 namespace {
 
 // gRPC polls all connections of a thread one by one, so many more would cost more than they bring.
-constexpr rlim_t useful_max = 16 * 1024;
+constexpr rlim_t useful_max = rlim_t{16} * 1024;
 
 // Reserved for RocksDB's files that are not tables (logs, manifest, outputs of compactions), the
 // node's log, and the connections by which the node checks its own ports (server/port_watch.h).

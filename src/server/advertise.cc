@@ -127,6 +127,7 @@ Result<std::string> choose_advertised(const std::string& setting, const std::str
   });
   if (is_unambiguous) return to_string(address);
   std::vector<std::string> names;
+  names.reserve(hosts.size());
   for (const HostAddress& host : hosts) names.push_back(host.host);
   const std::string missing_setting = setting == "node.listen" ? "node.advertise" : "node.peer_advertise";
   return fail(Code::invalid, fmt::format("{} is the wildcard address {}, and this machine has several addresses ({}); "

@@ -26,7 +26,7 @@ class ByteStream {
     enum class State : std::uint8_t { open, ended, broken } state = State::open;
   };
   // A read needs room for a whole TLS record. Else bytes would wait where no poll sees them.
-  static constexpr std::size_t read_bytes_min = 16 * 1024;
+  static constexpr std::size_t read_bytes_min = std::size_t{16} * 1024;
 
   Progress read(std::span<char> buffer);
   // After 0 bytes, call it again with the same bytes.

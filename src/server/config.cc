@@ -113,11 +113,12 @@ Result<void> read_environment(const ConfigSource& source, Settings& settings, Co
       const std::string flag = *key + "=";
       const bool is_overridden = std::any_of(source.overrides.begin(), source.overrides.end(),
                                              [&](const std::string& text) { return text.starts_with(flag); });
-      if (!is_overridden) report.taken.push_back(name + "=" + value);
+      if (!is_overridden) report.taken.push_back(fmt::format("{}={}", name, value));
     } else if (is_from_kubernetes(name, value)) {
       report.ignored.push_back(name);
     } else {
       std::vector<std::string> known;
+      known.reserve(known_keys.size());
       for (const std::string& one : known_keys) known.push_back(variable_of(one));
       return fail(Code::invalid,
                   fmt::format("environment: {} is not a known setting; did you mean {}?", name, nearest(name, known)));

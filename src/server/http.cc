@@ -11,7 +11,7 @@
 namespace rift::server {
 namespace {
 
-constexpr std::size_t request_bytes_max = 8 * 1024;
+constexpr std::size_t request_bytes_max = std::size_t{8} * 1024;
 constexpr std::chrono::seconds connection_time_max{5};
 
 // The query may name keyspaces that the node must serve to be ready. Their names need no

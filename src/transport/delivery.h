@@ -22,7 +22,7 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   // `answer` is called on the shard's thread.
   template <class Answer>
   void accept(env::ConnectionId connection, env::Lane lane, Bytes hello, Answer answer) {
-    post([=](env::NetworkEvents& events) { answer(events.accept(connection, lane, hello)); });
+    post([=, hello = std::move(hello)](env::NetworkEvents& events) { answer(events.accept(connection, lane, hello)); });
   }
   // Calls `consumed` on the shard's thread after the last frame.
   template <class Consumed>

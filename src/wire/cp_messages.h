@@ -109,7 +109,7 @@ void fields(auto& io, Is<StateRecord> auto& m) {
   io.bytes(2, m.value);
 }
 
-constexpr std::size_t snapshot_records_max = 16 * 1024;  // in one chunk
+constexpr std::size_t snapshot_records_max = std::size_t{16} * 1024;  // in one chunk
 
 struct SnapshotChunk {
   static constexpr unsigned kind = 24;

@@ -53,7 +53,6 @@ void Storm::strike() {
   // The share of a fault is its number of cases. Any change here gives every seed another storm.
   switch (random().below(41)) {
     case 0:
-      return split();
     case 1:
       return split();
     case 2:

@@ -113,7 +113,8 @@ void MergeLoad::write(const caller::Operation& operation, const Writes& writes, 
 void MergeLoad::read(const Keyspace& keyspace, const std::string& key, bool is_final, Answer then) {
   caller::Operation get = operation(keyspace, Verb::get, key);
   if (is_final) get.level = Level::majority, get.deadline = last_read_timeout;
-  const auto answer = [=, this, invoke = now(), merge = keyspace.merge](const Response& response) {
+  const auto answer = [=, this, invoke = now(), merge = keyspace.merge,
+                       then = std::move(then)](const Response& response) {
     if (response.outcome != Outcome::done) {
       if (is_final) unread_.push_back(fmt::format("{} cannot be read at the end: {}", name_of(get), response.why));
       return;

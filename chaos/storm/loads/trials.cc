@@ -135,7 +135,7 @@ void Trials::forgotten_outcome(const std::string& keyspace, std::vector<std::str
     caller::Operation made = operation_on(keyspace, Verb::put, "{restless}" + std::to_string(++sent));
     made.deadline = deadline;
     ++*open;
-    const auto outcome = std::make_shared<Outcome>(Outcome::not_done);
+    auto outcome = std::make_shared<Outcome>(Outcome::not_done);
     client.submit(std::move(made), [open, outcome](const caller::Completion& completion) {
       --*open;
       *outcome = completion.response.outcome;

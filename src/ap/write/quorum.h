@@ -28,7 +28,7 @@ class PutQuorum {
   // `nodes`: first the owners, `copies` of them, then fallback replicas.
   PutQuorum(Owners nodes, std::size_t copies, std::size_t needed)
       : nodes_(std::move(nodes)), copies_(copies), needed_(needed) {}
-  PutQuorum(Owners owners, std::size_t needed) : PutQuorum(owners, owners->size(), needed) {}
+  PutQuorum(const Owners& owners, std::size_t needed) : PutQuorum(owners, owners->size(), needed) {}
 
   void acknowledge(NodeId node) { acknowledged_ |= bit(node); }
   // `node` has refused the copy and will not acknowledge it.

@@ -44,7 +44,9 @@ bool is_value(const CLI::App& verb, const std::string& word, const std::string& 
 
 // To the parser, keys and values are options, too. It transforms each word before checking it.
 void take_marks_off(CLI::App& verb) {
-  const auto without_mark = [](std::string word) { return word.starts_with(value_mark) ? word.substr(1) : word; };
+  const auto without_mark = [](const std::string& word) {
+    return word.starts_with(value_mark) ? word.substr(1) : word;
+  };
   for (CLI::Option* option : verb.get_options()) {
     if (option->get_items_expected_max() > 0) option->transform(without_mark);
   }

@@ -67,7 +67,7 @@ Result<void> show_own_cluster(const Context& context, const chaos::lab::LabOptio
                                               : chaos::fault::Geography();
   const Scratch scratch = TRY(Scratch::make("lab"));
   tell("starting {} nodes in {}\n", nodes, scratch.path());
-  const auto shown = [&]() -> Result<void> {
+  auto shown = [&]() -> Result<void> {
     const auto cluster = TRY(chaos::live::LocalCluster::up({.name = "lab",
                                                             .dir = scratch.path(),
                                                             .nodes = nodes,

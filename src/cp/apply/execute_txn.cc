@@ -26,7 +26,8 @@ class Draft {
     if (known != entries_.end()) return &*known;
     ASSERT(entries_.size() < entries_.capacity());  // the pointers that at() returns stay valid
     auto value = TRY(state_.read(key, turn_));
-    entries_.push_back(Entry{.key = key, .before = value, .now = std::move(value)});
+    auto before = value;
+    entries_.push_back(Entry{.key = key, .before = std::move(before), .now = std::move(value)});
     return &entries_.back();
   }
   // Writes the changes and returns their revision; zero if there are none.

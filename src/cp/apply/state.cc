@@ -122,11 +122,11 @@ void State::postpone_expiry(ByteView key, Duration expiry, Turn& turn) {
 }
 
 void State::put_expiry_row(Duration at, ByteView key, Bytes value, Turn& turn) {
-  std::string row = wire::cp_expiry_key(space_.partition, space_.generation, at, key);
+  const std::string row = wire::cp_expiry_key(space_.partition, space_.generation, at, key);
   turn.put(env::Table::state_cp, row, std::move(value));
   earliest_expiry_ = std::min(earliest_expiry_, at);
   cleared_ = std::min(cleared_, row);
-  first_expiry_ = std::min(first_expiry_, std::move(row));
+  first_expiry_ = std::min(first_expiry_, row);
 }
 
 void State::erase_expiry_row(Duration at, ByteView key, Turn& turn) {
@@ -152,8 +152,8 @@ env::Range State::due_expiries() const {
   return range;
 }
 
-void State::expired_before(std::string first, Duration at, Turn& turn) {
-  first_expiry_ = std::max(first_expiry_, std::move(first));
+void State::expired_before(const std::string& first, Duration at, Turn& turn) {
+  first_expiry_ = std::max(first_expiry_, first);
   earliest_expiry_ = std::max(earliest_expiry_, at);
   clear_passed_expiries(turn);
 }

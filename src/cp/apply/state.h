@@ -81,7 +81,7 @@ class State {
   env::Range due_expiries() const;
   // Records that every key with an index row before `first` has been deleted. `at` is the expiry
   // in that row: many keys may expire at the same time.
-  void expired_before(std::string first, Duration at, Turn& turn);
+  void expired_before(const std::string& first, Duration at, Turn& turn);
   void erase_expiry_row(Duration at, ByteView key, Turn& turn);
 
   void compact(Revision up_to);  // only moves the compaction floor: sweep() erases

@@ -15,6 +15,7 @@ constexpr std::size_t ungated_bytes_min = 32 * limits::kibi;
 
 std::vector<RequestId> ids_of(const std::vector<Request>& requests) {
   std::vector<RequestId> ids;
+  ids.reserve(requests.size());
   for (const Request& request : requests) ids.push_back(request.id);
   return ids;
 }
@@ -123,6 +124,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   TRY(skip_deleted_keys(writes, core_, round.turn));
   auto packed = pack(writes, round.context.now);
   std::vector<raft::Proposal> entries;
+  entries.reserve(packed.size());
   for (const PackedEntry& entry : packed) {
     entries.push_back(raft::Proposal{.payload = entry.payload, .log_time = core_.log_clock.at(round.context.now)});
   }

@@ -269,7 +269,8 @@ void Node::confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Cat
   request.key = Bytes(topology::catalog_key);
   request.level = Level::majority;
   request.budget = std::max(attempt->deadline - loop_.now().steady, Duration(1));
-  const auto answered = [this, attempt, answer = std::move(answer), seen = map_.revision()](const Response& response) {
+  const auto answered = [this, attempt = std::move(attempt), answer = std::move(answer),
+                         seen = map_.revision()](const Response& response) {
     const bool is_read = response.code == Code::ok;
     const bool is_old = is_read && response.version.modify_revision.value() > seen;
     if (!is_old && (is_read || !answer)) return attempt->done(answer);
@@ -293,7 +294,7 @@ void Node::retry_change(std::shared_ptr<CatalogAttempt> attempt, Error error) {
     attempt->done(tl::unexpected<Error>(std::move(error)));
     return;
   }
-  loop_.call_at(again, [this, attempt] { try_change(attempt); });
+  loop_.call_at(again, [this, attempt = std::move(attempt)] { try_change(attempt); });
 }
 
 }  // namespace rift::node

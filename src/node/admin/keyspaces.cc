@@ -202,7 +202,8 @@ void Node::await_drop_heard(std::shared_ptr<DroppedKeyspace> dropped) {
             "'{}' was dropped, but {} did not acknowledge the drop, and may keep serving the keyspace until notified",
             dropped->name, names_of(unaware))));
   }
-  loop_.call_at(loop_.now().steady + hearing_poll_interval, [this, dropped] { await_drop_heard(dropped); });
+  loop_.call_at(loop_.now().steady + hearing_poll_interval,
+                [this, dropped = std::move(dropped)] { await_drop_heard(dropped); });
 }
 
 }  // namespace rift::node

@@ -138,7 +138,7 @@ Result<void> Node::follow_recovery(const topology::Partition& partition, Turn& t
   if (!TRY(is_superseded(partition, turn))) return {};
   const bool is_accepted = TRY(cp::is_damage_accepted(partition.id, partition.refounded, turn));
   if (partition.survivor == options_.self && (is_accepted || !TRY(is_recovering(partition.id, turn)))) {
-    const auto founded = recover_quorum_here(partition, partition.refounded, turn);
+    auto founded = recover_quorum_here(partition, partition.refounded, turn);
     if (!founded) drop_replica(partition.id, Code::no_leader, "quorum recovery of the Raft group failed on this node");
     return founded;
   }
@@ -175,7 +175,7 @@ Result<void> Node::restart_as_learner(const topology::Partition& partition, Turn
   MARK(env_.recorder, "node.began_anew");
   turn.begin(partition.id);
   remove_stored_replica(partition.id, Code::wrong_node, "the Raft group was recovered without this replica", turn);
-  const auto begun = holds(partition.owners, options_.self) ? bootstrap_learner(partition, turn) : Result<void>();
+  auto begun = holds(partition.owners, options_.self) ? bootstrap_learner(partition, turn) : Result<void>();
   if (!begun) turn.abandon();  // the old replica stays on the disk, until a later message or map
   if (begun && recovering) mark_recovering(partition.id, turn);
   turn.end();

@@ -16,7 +16,7 @@
 namespace rift::node {
 
 // Messages of all peers together. Their bytes are bounded like those of requests.
-constexpr std::size_t inbox_messages_max = 256 * 1024;
+constexpr std::size_t inbox_messages_max = std::size_t{256} * 1024;
 // The most requests, and the most messages, that one round hands to one replica. A full inbox must
 // not keep heartbeats waiting for an election timeout.
 constexpr std::size_t round_items_max = 4096;

@@ -11,7 +11,7 @@
 namespace rift::node {
 namespace {
 
-constexpr std::size_t fetched_bytes_max = 4 * 1024 * 1024;  // that one Visitor keeps
+constexpr std::size_t fetched_bytes_max = std::size_t{4} * 1024 * 1024;  // that one Visitor keeps
 constexpr std::size_t segment_bytes_min = 2 * limits::mebi;
 constexpr std::size_t prefetched_keys_max = 4096;
 // Prefetching looks each key up twice. It stops after this many hits in a row.

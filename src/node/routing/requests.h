@@ -19,7 +19,7 @@
 
 namespace rift::node {
 
-constexpr std::size_t open_requests_max = 256 * 1024;  // per node, including those it has forwarded
+constexpr std::size_t open_requests_max = std::size_t{256} * 1024;  // per node, including those it has forwarded
 
 // Requests of the node itself, on `_system`, end in a callback.
 using ResponseCallback = std::function<void(Response)>;

@@ -102,8 +102,8 @@ class Cluster {
     return position;
   }
 
-  Result<LogIndex> change(std::uint32_t id, Config target) {
-    auto index = raft(id).change_config(std::move(target), context(id));
+  Result<LogIndex> change(std::uint32_t id, const Config& target) {
+    auto index = raft(id).change_config(target, context(id));
     flush(id);
     return index;
   }
