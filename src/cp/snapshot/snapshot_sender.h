@@ -57,7 +57,7 @@ class SnapshotSender {
   // The leader has applied an entry of this size, which the receiver will need after the snapshot.
   void log_grew(std::size_t bytes);
   // The next chunk, if the window and the pace allow one. The pace is one chunk per interval, or
-  // twice the growth of the log if that is more: the leader holds only so much log.
+  // twice the growth of the log, up to a burst: the leader holds only so much log.
   Result<std::optional<wire::SnapshotChunk>> next_chunk(Time now);
   bool is_current(NodeId from, std::uint64_t id) const { return is_sending() && from == current_.peer && id == id_; }
   bool is_over(Time now) const;  // there was no progress, or no pull, for too long
