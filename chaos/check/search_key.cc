@@ -78,13 +78,14 @@ void limit_relevance(std::vector<Transition>& transitions, std::size_t values) {
 
 // The search chooses the delete that made each unassigned orphan. For that, an unknown
 // compare-and-set turns a nameless tombstone into the orphan, between the first invocation and the
-// first response that show it. Returns the operations to which these transitions point.
+// last response that show it. Returns the operations to which these transitions point.
 std::deque<Operation> add_namings(std::vector<Transition>& transitions, const States& states, RegisterStates& numbers) {
   std::deque<Operation> operations;
   std::unordered_map<std::int64_t, Operation*> by_state;
   for (const StateId id : states.unassigned_orphans()) {
     Operation& naming = operations.emplace_back(*states.creator(id));
-    naming.invoke = naming.complete = Time::max();
+    naming.invoke = Time::max();
+    naming.complete = Time::min();
     by_state.emplace(numbers.of(id), &naming);
   }
   for (const Transition& one : transitions) {
@@ -92,7 +93,7 @@ std::deque<Operation> add_namings(std::vector<Transition>& transitions, const St
     if (found == by_state.end()) continue;
     Operation& naming = *found->second;
     naming.invoke = std::min(naming.invoke, one.op->invoke);
-    naming.complete = std::min(naming.complete, one.op->complete);
+    naming.complete = std::max(naming.complete, one.op->complete);
   }
   for (const StateId id : states.unassigned_orphans()) {
     const Operation* naming = by_state.at(numbers.of(id));

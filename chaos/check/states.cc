@@ -122,7 +122,8 @@ void States::match_tombstones(Positions plain_deletes, Orphans orphans) {
       has_guessed_orphans_ = plain_deletes.size() > 1;
     } else {
       made_[i] = make(op);
-      unassigned_orphans_.push_back(make_orphan((next++)->second, *operations_[plain_deletes.back()]));
+      unassigned_orphans_.push_back(make_orphan((next++)->second, op));
+      first_unknown_delete_ = operations_[plain_deletes.back()]->invoke;
     }
   }
 }
@@ -203,7 +204,8 @@ std::vector<States::Begun> States::in_order_of_begin() const {
     const Operation* op = creator(id);
     const bool is_lasting = op != nullptr && op->outcome == Outcome::unknown;
     const Time there = op == nullptr ? Time::min() : op->complete;
-    states.push_back({.begin = op == nullptr ? Time::min() : op->invoke,
+    const Time begin = op == nullptr ? Time::min() : op->invoke;
+    states.push_back({.begin = is_unassigned(id) ? first_unknown_delete_ : begin,
                       .value = value_made_by(op),
                       .state = {.id = id,
                                 .gone = is_lasting ? Time::max() : gone_after(there),

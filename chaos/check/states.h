@@ -23,7 +23,7 @@ class States {
   // an unknown outcome has made it, and each of those has made at most one.
   enum class Orphans : std::uint8_t {
     assigned,    // each to its own delete: this can prove that an order exists
-    unassigned,  // all to the first delete, and each delete also makes a state without a name
+    unassigned,  // any delete may have made it, so each makes a state without a name
   };
 
   // Takes all operations of one key, which must outlive this object.
@@ -47,6 +47,10 @@ class States {
   // Whether another assignment of the orphans is possible.
   bool has_guessed_orphans() const { return has_guessed_orphans_; }
   std::span<const StateId> unassigned_orphans() const { return unassigned_orphans_; }
+  // Then creator() is only a likely delete, and its times say nothing about the state.
+  bool is_unassigned(StateId id) const {
+    return !unassigned_orphans_.empty() && is_named(id) && creator(id)->outcome == Outcome::unknown;
+  }
 
   bool has_guesses() const { return has_guesses_; }  // about what an answer showed
   // Which state to take where several fit. `ignored`: none of them.
@@ -84,6 +88,7 @@ class States {
   std::vector<StateId> made_;
   std::vector<Match> shown_;
   std::vector<StateId> unassigned_orphans_;
+  Time first_unknown_delete_{};  // no unassigned orphan exists earlier
   bool has_guessed_orphans_ = false;
   bool has_guesses_ = false;
   // A store that lost its revisions in a power failure uses them again.

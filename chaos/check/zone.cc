@@ -85,7 +85,7 @@ class KeyCheck {
     for (StateId id = 1; id < zones_.size(); ++id) {
       if (!is_live_[id]) continue;  // nobody saw the state, so its write need not have taken effect
       zones_[id].creator = states_.creator(id);
-      zones_[id].add(*zones_[id].creator);
+      if (!states_.is_unassigned(id)) zones_[id].add(*zones_[id].creator);
       zones_[id].source = States::choose(states_.source(id), guess_);
     }
   }

@@ -67,6 +67,37 @@ TEST(Search, FindsTheOrderOfLongHistoriesWithManyUnknownOutcomes) {
   }
 }
 
+// One store carries out an operation every 10 ms. Each begins up to `slack` ms earlier, and ends up
+// to as much later. So the history is linearizable.
+std::vector<Operation> slow_clients(std::uint64_t seed) {
+  constexpr std::uint64_t slack = 300;
+  Rng rng(seed);
+  std::vector<Operation> ops = {versioned(write("v", {0, 0}), "v")};
+  Value value = "v";
+  std::string version = "v";
+  for (int i = 0; i < 200; ++i) {
+    const auto early = static_cast<std::int64_t>(rng.below(slack)), late = static_cast<std::int64_t>(rng.below(slack));
+    const Span span{1'000 + 10 * i - early, 1'000 + 10 * i + late};
+    const std::string text = std::to_string(i);
+    const std::uint64_t kind = rng.below(5);
+    const bool is_unknown = kind > 1 && rng.chance(0.3);
+    Operation op = kind < 2 ? read(value, span) : kind == 2 ? erase("", span) : write(text, span);
+    if (kind == 3) op = cas(value, text, span);
+    const bool changes = kind > 1 && (value || op.value) && (!is_unknown || rng.chance(0.5));
+    if (changes) value = op.value, version = text;
+    ops.push_back(is_unknown ? unknown(op) : versioned(op, version));
+  }
+  return history(std::move(ops));
+}
+
+// So many operations overlap that narrow runs merge configurations in which different reads are due.
+TEST(Search, DoesNotFailSlowReadsOfWhatUnknownDeletesLeft) {
+  SearchBudget budget;
+  budget.reserve = 4'000'000;
+  for (std::uint64_t seed = 1; seed <= 12; ++seed)
+    EXPECT_NE(check_linearizable(slow_clients(seed), "bank", budget).answer, Linearizable::no) << seed;
+}
+
 // Either unknown operation explains the first read of b, and only the write explains one more. A
 // narrow run that merges both choices lets the write take effect a third time.
 TEST(Search, LetsEachUnknownOperationTakeEffectOnce) {

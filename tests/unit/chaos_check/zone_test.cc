@@ -151,6 +151,14 @@ TEST(Zone, TriesEachUnknownDeleteThatMayHaveMadeATombstone) {
   EXPECT_EQ(with_deletes_at(12, 13), Linearizable::no);
 }
 
+TEST(Zone, NamesTheLikelyDeleteOfAStaleTombstone) {
+  const auto found =
+      zone_finding(history({unknown(erase("", {0, 1})), absent("1", {2, 3}), unknown(erase("", {60, 61})),
+                            absent("2", {62, 63}), write("a", {64, 65}), absent("2", {66, 67})}));
+  EXPECT_EQ(found.answer, Linearizable::no);
+  EXPECT_THAT(found.witness, ElementsAre(30, 40, 50, 60));
+}
+
 TEST(Zone, LetsAnUnknownDeleteMakeOnlyOneTombstone) {
   const auto with_second_delete_at = [](std::int64_t second) {
     return zone_finding(history({unknown(erase("", {0, 1})), absent("1", {2, 14}), absent("2", {2, 14}),
