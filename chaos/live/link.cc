@@ -103,7 +103,7 @@ void TcpLink::hold(const std::shared_ptr<Connection>& connection) {
 }
 
 void TcpLink::drop(const std::shared_ptr<Connection>& connection) {
-  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the argument may be the erased element
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): erase() may destroy the argument
   const auto keep = connection;
   counters_.bytes_held += keep->bytes_held();
   keep->reset();

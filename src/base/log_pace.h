@@ -13,7 +13,8 @@
 
 namespace rift {
 
-constexpr std::size_t log_file_bytes_max = std::size_t{16} * 1024 * 1024;  // then the file is rotated
+// A larger file is rotated.
+constexpr std::size_t log_file_bytes_max = std::size_t{16} * 1024 * 1024;
 // The current n1.log, and the older n1.1.log to n1.3.log.
 constexpr std::size_t log_files_max = 4;
 // Lines that one event may write at once: enough for an election in every group of a large node.

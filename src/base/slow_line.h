@@ -11,7 +11,8 @@
 namespace rift {
 
 constexpr std::size_t slow_line_bytes_per_second = std::size_t{128} * 1024;
-constexpr std::size_t small_message_bytes_max = std::size_t{64} * 1024;  // arrives quickly on any line
+// A message up to this size arrives quickly on any line.
+constexpr std::size_t small_message_bytes_max = std::size_t{64} * 1024;
 
 constexpr Duration time_on_slow_line(std::size_t bytes) {
   if (bytes <= small_message_bytes_max) return Duration::zero();

@@ -60,7 +60,7 @@ class OptionalText {
   OptionalText() { text_.block_ = Text::no_text(); }
   OptionalText(std::nullopt_t) : OptionalText() {}
   template <std::convertible_to<Text> From>
-  // NOLINTNEXTLINE(bugprone-forwarding-reference-overload): an OptionalText does not convert to Text
+  // NOLINTNEXTLINE(bugprone-forwarding-reference-overload): OptionalText does not convert to Text
   OptionalText(From&& text) : text_(std::forward<From>(text)) {}
 
   bool has_value() const { return text_.block_ != Text::no_text(); }

@@ -16,8 +16,9 @@
 
 namespace rift::node {
 
-constexpr std::size_t forward_window_max = std::size_t{16} * 1024;  // per peer; older ids count as seen
-constexpr std::size_t processes_max = 8;                            // remembered per peer
+// Per peer; older ids count as seen.
+constexpr std::size_t forward_window_max = std::size_t{16} * 1024;
+constexpr std::size_t processes_max = 8;  // remembered per peer
 
 class ForwardWindow {
  public:

@@ -19,7 +19,8 @@
 
 namespace rift::node {
 
-constexpr std::size_t open_requests_max = std::size_t{256} * 1024;  // per node, including those it has forwarded
+// Per node, including those that it has forwarded.
+constexpr std::size_t open_requests_max = std::size_t{256} * 1024;
 
 // Requests of the node itself, on `_system`, end in a callback.
 using ResponseCallback = std::function<void(Response)>;

@@ -90,7 +90,7 @@ std::vector<Operation> slow_clients(std::uint64_t seed) {
   return history(std::move(ops));
 }
 
-// So many operations overlap that narrow runs merge configurations in which different reads are due.
+// So many operations overlap that narrow runs merge configurations with different reads due.
 TEST(Search, DoesNotFailSlowReadsOfWhatUnknownDeletesLeft) {
   SearchBudget budget;
   budget.reserve = 4'000'000;
