@@ -146,9 +146,9 @@ class FaultyFiles final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-std::shared_ptr<rocksdb::FileSystem> make_faulty_files(std::shared_ptr<rocksdb::FileSystem> target,
+std::shared_ptr<rocksdb::FileSystem> make_faulty_files(const std::shared_ptr<rocksdb::FileSystem>& target,
                                                        DiskFaults& faults) {
-  return std::make_shared<FaultyFiles>(std::move(target), faults);
+  return std::make_shared<FaultyFiles>(target, faults);
 }
 
 }  // namespace rift::engine

@@ -12,6 +12,7 @@ class FileSystem;
 namespace rift::engine {
 
 // Wraps `target`. `faults` must outlive the result and its files.
-std::shared_ptr<rocksdb::FileSystem> make_faulty_files(std::shared_ptr<rocksdb::FileSystem> target, DiskFaults& faults);
+std::shared_ptr<rocksdb::FileSystem> make_faulty_files(const std::shared_ptr<rocksdb::FileSystem>& target,
+                                                       DiskFaults& faults);
 
 }  // namespace rift::engine

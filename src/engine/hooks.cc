@@ -158,7 +158,7 @@ class Warnings final : public rocksdb::Logger {
 
 std::shared_ptr<rocksdb::FileSystem> make_disk(DiskFaults* faults) {
   auto disk = rocksdb::FileSystem::Default();
-  return faults != nullptr ? make_faulty_files(std::move(disk), *faults) : disk;
+  return faults != nullptr ? make_faulty_files(disk, *faults) : disk;
 }
 
 }  // namespace

@@ -75,6 +75,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
                            "cp.large_value_swept",
                            "cp.large_value_replaced",
                            "cp.snapshot_installed",
+                           "cp.snapshot_outruns_the_log",
                            "cp.members_changed",
                            "cp.expire_proposed",
                            "cp.compact_proposed",
