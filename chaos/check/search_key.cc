@@ -17,6 +17,7 @@ constexpr std::size_t states_told_max = 4;
 
 // The state of a register has the number of its value in the upper half. The lower half is 0, or
 // the StateId if a version names the state. So writes of one value without versions are alike.
+// Only nameless_tombstone() has another lower half.
 class RegisterStates {
  public:
   static constexpr std::int64_t value_bits = -(std::int64_t{1} << 32);

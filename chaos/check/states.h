@@ -47,7 +47,7 @@ class States {
   // Whether another assignment of the orphans is possible.
   bool has_guessed_orphans() const { return has_guessed_orphans_; }
   std::span<const StateId> unassigned_orphans() const { return unassigned_orphans_; }
-  // Then creator() is only a likely delete, and its times say nothing about the state.
+  // The creator() of such an orphan is only a likely delete, whose times prove nothing.
   bool is_unassigned(StateId id) const {
     return !unassigned_orphans_.empty() && is_named(id) && creator(id)->outcome == Outcome::unknown;
   }

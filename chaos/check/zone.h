@@ -1,7 +1,8 @@
 // Checks whether the operations on each key are linearizable. Pure functions, called by verdict.cc
 // and chaos/run after a run, on any thread. If each answer can be matched with one write, which
 // chaos/load ensures, this takes O(n log n). If values repeat, the check tries the two likeliest
-// matches, and then searches (search.h). It is inconclusive only if the search exceeds its budget.
+// matches, and then searches (search.h). It also searches if several unknown deletes may have made
+// a tombstone, and the likeliest did not. It is inconclusive only if the search exceeds its budget.
 //
 // How it works: the zone test (Gibbons and Korach 1997), extended to compare-and-set and to writes
 // with an unknown outcome. The write of a value and all reads of it form the zone of the value. A
