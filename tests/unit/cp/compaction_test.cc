@@ -2,6 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
+#include <numeric>
+
+#include "base/rng.h"
+
 namespace rift::cp {
 namespace {
 
@@ -62,6 +67,31 @@ TEST(LogMeter, AfterARestartEntriesCountAndTheirBytesAreUnknown) {
   EXPECT_TRUE(meter.is_due());
   EXPECT_EQ(meter.excess(), LogIndex(101));
   EXPECT_EQ(meter.bytes(), 200U);
+}
+
+// The model is the size of each entry. The meter measures pieces, so it may drop one piece more.
+TEST(LogMeter, KeepsAsMuchAsFitsHalfOfBothLimits) {
+  constexpr std::size_t half_bytes = 800;
+  constexpr std::size_t half_entries = 32;
+  constexpr std::size_t piece_bytes_max = 200;
+  for (std::uint64_t seed = 1; seed <= 100; ++seed) {
+    SCOPED_TRACE(seed);
+    Rng rng(seed);
+    LogMeter meter({.bytes_max = 2 * half_bytes, .entries_max = 2 * half_entries}, LogIndex(0), LogIndex(0));
+    std::deque<std::size_t> sizes;
+    for (std::uint64_t last = 1; last <= 200; ++last) {
+      meter.applied(LogIndex(last), sizes.emplace_back(rng.below(seed + 1)));
+      const std::size_t entries = LogIndex(last) - meter.excess();
+      ASSERT_LE(entries, std::min(half_entries, sizes.size()));
+      const auto first = sizes.end() - static_cast<std::ptrdiff_t>(entries);
+      const std::size_t bytes = std::accumulate(first, sizes.end(), std::size_t{0});
+      ASSERT_LE(bytes, half_bytes);
+      ASSERT_TRUE(entries == std::min(half_entries, sizes.size()) || bytes + piece_bytes_max > half_bytes);
+      if (!meter.is_due()) continue;
+      meter.dropped(meter.excess());
+      sizes.erase(sizes.begin(), first);
+    }
+  }
 }
 
 TEST(LogMeter, PatienceEnds) {
