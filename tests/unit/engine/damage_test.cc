@@ -36,9 +36,7 @@ class Damage : public Store {
   // Makes a store with at least three log files, all of them needed.
   void make_store_with_several_logs() {
     ::testing::FLAGS_gtest_death_test_style = "threadsafe";
-    ::setenv(root_variable, root_.c_str(), 1);
     EXPECT_EXIT(write_several_logs_and_die(), ::testing::KilledBySignal(SIGKILL), "");
-    ::unsetenv(root_variable);
     logs_ = files(".log");
     std::erase_if(logs_, [](const fs::path& log) { return fs::file_size(log) == 0; });
     ASSERT_GE(logs_.size(), 3u);

@@ -51,14 +51,12 @@ class DiskFaultsTest : public Store {
   }
   // Runs `life` in another process, which works in this test's directory, until it loses its power.
   void live_until_power_loss(const std::function<void()>& life) {
-    ::setenv(root_variable, root_.c_str(), 1);
     EXPECT_EXIT(
         {
           life();
           executor_.run_for(std::chrono::seconds(60));
         },
         ::testing::ExitedWithCode(env::power_loss_status), "");
-    ::unsetenv(root_variable);
   }
   std::string read(const std::string& name) const {
     std::ifstream file(root_ / name, std::ios::binary);

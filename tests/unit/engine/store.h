@@ -27,9 +27,11 @@ class Store : public ::testing::Test {
     }
     std::string pattern = (std::filesystem::temp_directory_path() / "rift-engine-XXXXXX").string();
     root_ = ::mkdtemp(pattern.data());
+    ::setenv(root_variable, root_.c_str(), 1);
   }
   ~Store() override {
     engine_.reset();
+    ::unsetenv(root_variable);
     std::filesystem::remove_all(root_);
   }
 
