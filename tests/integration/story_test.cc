@@ -24,14 +24,6 @@ using test::Program;
 using test::read_text;
 using test::schema_error;
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr bool is_slowed_down = true;
-#elif defined(__has_feature)
-constexpr bool is_slowed_down = __has_feature(address_sanitizer) || __has_feature(thread_sanitizer);
-#else
-constexpr bool is_slowed_down = false;
-#endif
-
 std::uint64_t number(const json& value) { return std::stoull(value.get<std::string>()); }
 
 void expect_both_modes_kept_their_promises(const json& cp, const json& ap) {
@@ -87,7 +79,7 @@ TEST(Story, ASplitOfFiveNodesIsJudgedFromWhatTheClientsSaw) {
   const Folder folder;
   const Told told = tell(folder, "11");
   ASSERT_EQ(told.rows.size(), 3U) << told.finished.err;
-  if (!is_slowed_down) expect_sides_are_served(told.rows[0], told.rows[1]);
+  if (!test::is_sanitized) expect_sides_are_served(told.rows[0], told.rows[1]);
 }
 
 // Returns the folder that the demo named on stderr.
