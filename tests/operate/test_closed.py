@@ -91,6 +91,8 @@ def test_a_client_is_told_what_it_lacks(closed: Cluster) -> None:
     assert "not signed by the CA" in closed.stranger.setting(RIFT_TLS="other").refused("get --ks bank a --deadline 1s", 5)
     assert "cluster up" not in closed.stranger.setting(RIFT_TLS="other").refused("get --ks bank a --deadline 1s", 5)
     assert "token" in closed.stranger.refused("status")
+    for via in ("n2", "east"):
+        assert "token" in closed.stranger.refused(f"get --ks bank a --via {via}")
 
 
 # Preloaded, this runs after the exit handlers, as a thread of gRPC may.

@@ -83,7 +83,7 @@ TEST(Expel, ARemovedNodeThatIsAddedAgainServes) {
 }
 
 // n3 gets the map that adds n4 last.
-TEST(Expel, AMemberWithAnOlderMapDoesNotExpelANewNode) {
+void add_a_node_behind_a_member(bool is_offered_a_map) {
   World world(1);
   Cluster::Options options;
   options.nodes = 3;
@@ -91,13 +91,24 @@ TEST(Expel, AMemberWithAnOlderMapDoesNotExpelANewNode) {
   MUST(cluster.found());
   Administrator administrator(cluster, [] { return std::vector{NodeId(1), NodeId(2)}; });
   cluster.split({{NodeId(1), NodeId(2)}, {NodeId(3)}});
+  if (is_offered_a_map) {
+    topology::Catalog uncommitted = *cluster.catalog();
+    uncommitted.epoch = MapEpoch(uncommitted.epoch.value() + 100);
+    SimNode& behind = cluster.node(NodeId(3));
+    behind.executor().post([&behind, uncommitted] { behind.node().join(uncommitted, [](const Result<void>&) {}); });
+  }
   cluster.add_node(NodeId(4));
   administrator.add(NodeId(4), [] {});
   world.run_for(10s);
   EXPECT_GT(cluster.status(NodeId(3)).counters["hellos_refused"], 0U);
   EXPECT_TRUE(cluster.status(NodeId(4)).ready);
+  EXPECT_EQ(world.recorder().marks().contains("node.introduced"), is_offered_a_map);
   EXPECT_FALSE(world.recorder().marks().contains("node.expelled"));
 }
+
+TEST(Expel, AMemberWithAnOlderMapDoesNotExpelANewNode) { add_a_node_behind_a_member(false); }
+
+TEST(Expel, AnOfferedMapDoesNotExpelANewNode) { add_a_node_behind_a_member(true); }
 
 }  // namespace
 }  // namespace rift::chaos::sim::expel_test
