@@ -34,6 +34,10 @@ function(rift_join variable name)
     file(CONFIGURE OUTPUT "${file}" CONTENT "${text_${part}}")
     # gcc takes an included .cc for a header, and warns of the private types in it.
     set_property(SOURCE "${file}" APPEND PROPERTY COMPILE_OPTIONS $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+    if(folder IN_LIST RIFT_SMALL_UNITS)
+      # gcc inlines differently here, and may then warn falsely. The usual build checks the warnings.
+      set_property(SOURCE "${file}" APPEND PROPERTY COMPILE_OPTIONS -Wno-error)
+    endif()
     list(APPEND joined "${file}")
   endforeach()
   set(${variable} ${joined} PARENT_SCOPE)
