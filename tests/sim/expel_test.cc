@@ -82,8 +82,11 @@ TEST(Expel, ARemovedNodeThatIsAddedAgainServes) {
   EXPECT_TRUE(cluster.status(removed).ready) << cluster.status(removed).not_ready_because;
 }
 
+enum class Offer { none, uncommitted_map };
+
 // n3 gets the map that adds n4 last.
-void add_a_node_behind_a_member(bool is_offered_a_map) {
+void add_a_node_behind_a_member(Offer offer) {
+  const bool is_offered_a_map = offer == Offer::uncommitted_map;
   World world(1);
   Cluster::Options options;
   options.nodes = 3;
@@ -106,9 +109,9 @@ void add_a_node_behind_a_member(bool is_offered_a_map) {
   EXPECT_FALSE(world.recorder().marks().contains("node.expelled"));
 }
 
-TEST(Expel, AMemberWithAnOlderMapDoesNotExpelANewNode) { add_a_node_behind_a_member(false); }
+TEST(Expel, AMemberWithAnOlderMapDoesNotExpelANewNode) { add_a_node_behind_a_member(Offer::none); }
 
-TEST(Expel, AnOfferedMapDoesNotExpelANewNode) { add_a_node_behind_a_member(true); }
+TEST(Expel, AnOfferedMapDoesNotExpelANewNode) { add_a_node_behind_a_member(Offer::uncommitted_map); }
 
 }  // namespace
 }  // namespace rift::chaos::sim::expel_test

@@ -90,15 +90,16 @@ class Store : public ::testing::Test {
     stream.put(static_cast<char>(byte ^ mask));
   }
 
-  // A death test starts this program again, and the new process must use the directory of its
-  // parent.
-  static constexpr const char* root_variable = "RIFT_ENGINE_TEST_ROOT";
-
   contract::QueueExecutor executor_;
   // Says why a store fails.
   std::unique_ptr<Log> log_ = std::move(*make_process_log(LogLevel::error, "engine", ""));
   std::filesystem::path root_;
   std::unique_ptr<RocksEngine> engine_;
+
+ private:
+  // A death test starts this program again, and the new process must use the directory of its
+  // parent.
+  static constexpr const char* root_variable = "RIFT_ENGINE_TEST_ROOT";
 };
 
 }  // namespace rift::engine
