@@ -129,6 +129,17 @@ TEST(CheckReplacement, NeedsBothOtherOwnersOfThree) {
   EXPECT_TRUE(check_replacement(cluster.survey, n3).has_value());
 }
 
+// Each owner is alone in its region, so the rule for LOCAL_MAJORITY refuses nothing.
+TEST(CheckReplacement, NeedsBothOtherOwnersInOtherRegions) {
+  EmptyDisk cluster;
+  for (auto& [node, member] : cluster.survey.catalog.members) member.region = "near-" + to_string(node);
+  cluster.holds({.node = 1, .role = ReplicaRole::owner});
+  cluster.holds({.node = 2, .role = ReplicaRole::catching_up});
+  cluster.expect_refused("(missing: n2)");
+  cluster.holds({.node = 2, .role = ReplicaRole::owner});
+  EXPECT_TRUE(check_replacement(cluster.survey, n3).has_value());
+}
+
 // n2 was cut off while a loss was accepted, so it does not know what it lacks.
 TEST(CheckReplacement, CountsNoOwnerWithAnOlderMap) {
   EmptyDisk cluster;
