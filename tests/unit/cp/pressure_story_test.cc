@@ -264,6 +264,20 @@ TEST(CpWrites, ALeaderWhoseDiskHangsLetsAnotherOneLead) {
   EXPECT_EQ(group.must_call(next, put("k", "w")).outcome, Outcome::done);
 }
 
+// After the commit, the leader's disk gets twice the time that the other disks have needed.
+TEST(CpWrites, ALeaderIsPatientWithItsDiskIfAllDisksAreSlow) {
+  Group group;
+  const NodeId leader = group.elect();
+  group.hold_disk(leader);
+  for (const NodeId other : group.others(leader)) group.hold_disk(other);
+  group.submit(leader, put("k", "v"));
+  group.run_for(1s);
+  for (const NodeId other : group.others(leader)) group.release_disk(other);
+  const auto has_stepped_down = [&] { return !group.replica(leader).is_leader(); };
+  EXPECT_FALSE(group.run_until(has_stepped_down, 1500ms));
+  EXPECT_TRUE(group.run_until(has_stepped_down, 1s));
+}
+
 TEST(CpWrites, ALeaderWhoseDiskKeepsUpStaysThroughEverySlowSync) {
   Group group;
   const NodeId leader = group.elect();
