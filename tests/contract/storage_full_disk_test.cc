@@ -42,8 +42,9 @@ class Tenant {
   Tenant(contract::QueueExecutor& executor, Log& log, std::string path)
       : executor_(executor), log_(log), path_(std::move(path)) {}
 
-  void start() {
-    auto opened = RocksEngine::create(Options{.path = path_, .executor = executor_, .log = log_});
+  void start(const Thresholds& thresholds = {}) {
+    auto opened =
+        RocksEngine::create(Options{.path = path_, .executor = executor_, .log = log_, .thresholds = thresholds});
     if (!opened) FAIL() << opened.error().detail;
     engine_ = std::move(*opened);
   }
@@ -150,9 +151,9 @@ class FullDisk : public ::testing::Test {
     if (is_mounted_) test::unmount_small_disk(root_.string());
     std::filesystem::remove_all(root_);
   }
-  Tenant& add() {
+  Tenant& add(const Thresholds& thresholds = {}) {
     auto& store = stores_.emplace_back(executor_, *log_, (root_ / std::to_string(stores_.size())).string());
-    store.start();
+    store.start(thresholds);
     return store;
   }
   std::uint64_t free_bytes() const { return std::filesystem::space(root_).available; }
@@ -258,9 +259,10 @@ TEST_F(FullDisk, GivesBackWhatWasErasedRightAfterTheStart) {
       << free_bytes() / limits::mebi << " MiB are free, " << before / limits::mebi << " were";
 }
 
-// The store notes deletes only while the disk is full.
+// The reclaimer notes deletes only while the disk is full. A sweep would free the same space, so
+// the threshold prevents one.
 TEST_F(FullDisk, GivesBackWhatWasErasedBeforeItWasFull) {
-  Tenant& store = add();
+  Tenant& store = add({.garbage_bytes_min = disk_mebibytes * limits::mebi});
   while (store.written() < 300) ASSERT_TRUE(store.write());
   store.erase(0, 300);
   take_all_but(disk_mebibytes * limits::mebi / 32);
