@@ -119,6 +119,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
                             "twin_writes",
                             "token_carried",
                             "lost_copies",
+                            "lost_only_copy",
                             "lost_appends",
                             "slept_through_an_election",
                             "shape",

@@ -203,6 +203,21 @@ bool Storm::lose_copies() {
   return true;
 }
 
+// A coordinator reaches no other owner, and loses power before its disk has synced a write at level
+// ONE. It must not have acknowledged the write earlier.
+bool Storm::lose_the_only_copy() {
+  const NodeId id = any_node();
+  const auto key = is_usable(id) ? new_key_on(id) : std::nullopt;
+  if (!key) return false;
+  note("lost_only_copy");
+  cut_outgoing(id);
+  heal_later(milliseconds(100), milliseconds(300));
+  cluster_.node(id).disk().stall(milliseconds(300));
+  lose_power_after(id, random().between(Duration(milliseconds(8)), Duration(milliseconds(80))));
+  prober_.put(options_.ap_keyspace, id, *key, [](bool) {});
+  return true;
+}
+
 // The leader reaches just enough followers for a majority. They lose power before their disks have
 // synced its appends, and the leader is cut off from all nodes. The others elect a leader that
 // knows only what is on the disks.

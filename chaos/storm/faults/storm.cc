@@ -51,7 +51,7 @@ void Storm::strike() {
   }
   if (options_.extra == Extra::transactions && random().chance(0.45)) return ambush_a_transaction();
   // The share of a fault is its number of cases. Any change here gives every seed another storm.
-  switch (random().below(41)) {
+  switch (random().below(42)) {
     case 0:
     case 1:
       return split();
@@ -127,6 +127,9 @@ void Storm::strike() {
     case 39:
     case 40:
       return feign_death();
+    case 41:
+      lose_the_only_copy();
+      return;
     default:
       return;
   }

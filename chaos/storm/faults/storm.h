@@ -58,6 +58,7 @@ class Storm {
   bool stop_with_hints();
   bool write_twins();
   bool lose_copies();
+  bool lose_the_only_copy();
   bool lose_appends();
   bool sleep_through_an_election();
 
