@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/coding.h"
+#include "base/node_list.h"
 #include "tests/unit/ap/repairing_cluster.h"
 
 namespace rift::ap {
@@ -127,6 +128,43 @@ TEST(ApSiblings, T09AWriteAfterALostRecordIsNotTakenForOneThatWasSeen) {
   c.must(3, put("k", "after the crash"));
   heal(c);
   EXPECT_EQ(c.values(1), (Texts{"before", "after the damage", "after the crash"}));
+}
+
+// The copy of n2 names the life of n3, but lacks the second write of that life.
+TEST(ApSiblings, T09ARepairFromAStaleCopyContinuesNoLife) {
+  RepairingCluster c(Merge::siblings);
+  c.must(3, put("k", "first"), Level::all);
+  c.split(nodes_of({1, 3}), nodes_of({2}));
+  c.must(3, put("k", "second"), Level::majority);
+  c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
+  c.heal_and_see();
+  c.split(nodes_of({2, 3}), nodes_of({1}));
+  EXPECT_EQ(c.call(NodeId(3), put("k", "too early"))->outcome, Outcome::not_done);
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "unreadable") == 0; }));
+  ASSERT_EQ(c.values(3), Texts{"first"});
+  c.must(3, put("k", "third"));
+  heal(c);
+  EXPECT_EQ(c.values(1), (Texts{"first", "second", "third"}));
+}
+
+// A fallback replica erases a record that all owners have received.
+TEST(ApSiblings, T09ALateCopyOfADeliveredRecordContinuesNoLife) {
+  RepairingCluster c(Merge::siblings, 4);
+  const std::vector<NodeId> owners = c.keyspace().partitions.front().owners;
+  std::uint32_t fallback = 1;
+  while (holds(owners, NodeId(fallback))) ++fallback;
+  c.split({NodeId(fallback)}, owners);
+  c.must(fallback, put("k", "first"), Level::any);
+  const wire::Store late{.reason = wire::StoreReason::stand_in, .key = "k", .envelope = c.contents(fallback).at("k")};
+  c.must(fallback, put("k", "second"), Level::any);
+  c.heal_and_see();
+  ASSERT_TRUE(c.run_until([&] { return c.contents(fallback).empty(); }));
+  c.split({NodeId(fallback)}, owners);
+  c.at(fallback).receive(owners.front(), env::Lane::data, wire::encode_message(late));
+  c.must(fallback, put("k", "third"), Level::any);
+  c.heal_and_see();
+  ASSERT_TRUE(c.run_until([&] { return c.contents(fallback).empty(); }));
+  EXPECT_EQ(c.values(owners.front().value()), (Texts{"first", "second", "third"}));
 }
 
 TEST(ApSiblings, T10AnOldTombstoneDoesNotDeleteTheKeysNextLife) {
