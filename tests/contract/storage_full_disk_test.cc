@@ -259,15 +259,22 @@ TEST_F(FullDisk, GivesBackWhatWasErasedRightAfterTheStart) {
       << free_bytes() / limits::mebi << " MiB are free, " << before / limits::mebi << " were";
 }
 
-// The reclaimer notes deletes only while the disk is full. A sweep would free the same space, so
-// the threshold prevents one.
+// The reclaimer notes deletes only while the disk is full. Nothing but its search may free space
+// here: the store is compacted before the deletes, and the threshold prevents a sweep after them.
 TEST_F(FullDisk, GivesBackWhatWasErasedBeforeItWasFull) {
   Tenant& store = add({.garbage_bytes_min = disk_mebibytes * limits::mebi});
   while (store.written() < 300) ASSERT_TRUE(store.write());
-  store.erase(0, 300);
+  store.engine().reclaim();
+  ASSERT_TRUE(store.eventually([&] {
+    store.engine().pressure();  // a sweep advances with these calls
+    return !store.engine().reclaiming().is_running;
+  }));
+  const auto stored = store.engine().reclaiming().stored_bytes;
+  store.erase_all();  // single deletes would wait in the journal, and be noted when they leave it
   take_all_but(disk_mebibytes * limits::mebi / 32);
   const auto before = free_bytes();
   ASSERT_TRUE(store.eventually([&] { return store.engine().pressure() == env::Pressure::disk_full; }));
+  EXPECT_TRUE(store.eventually([&] { return store.engine().reclaiming().stored_bytes < stored / 2; }));
   EXPECT_TRUE(store.eventually([&] { return free_bytes() > before + 300 * Tenant::value_bytes * 3 / 4; }));
 }
 
