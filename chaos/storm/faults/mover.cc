@@ -32,8 +32,16 @@ Mover::Mover(sim::Cluster& cluster, std::vector<std::string> keyspaces, std::fun
   if (keeps_two_per_region()) copies_min_ = static_cast<std::uint32_t>(2 * regions().size());
 }
 
+// Nothing while the nodes that are up have only older maps than the mover has seen.
+std::optional<topology::Catalog> Mover::read_map() {
+  auto map = cluster_.catalog();
+  if (!map || map->epoch < newest_epoch_) return std::nullopt;
+  newest_epoch_ = map->epoch;
+  return map;
+}
+
 std::vector<NodeId> Mover::members() {
-  const auto map = cluster_.catalog();
+  const auto map = read_map();
   return map ? topology::active_members(*map) : std::vector<NodeId>();
 }
 
@@ -126,7 +134,10 @@ void Mover::remove_member() {
   const NodeId leaver = all[random().below(all.size())];
   if (!can_region_spare(leaver)) return;
   is_membership_changing_ = true;
-  administrator_.remove(leaver, [this, leaver] { forget_when_free(leaver); });
+  administrator_.remove(leaver, [this, leaver] {
+    read_map();  // the map in which the member is leaving
+    forget_when_free(leaver);
+  });
 }
 
 // A vote or an ap copy. While a node is down, nobody can tell.
@@ -147,7 +158,7 @@ bool Mover::keeps_something(NodeId id) {
 // As `rift members remove` does. An abort may have made the member stay.
 void Mover::forget_when_free(NodeId leaver) {
   cluster_.world().after(move_look_again, [this, leaver] {
-    const auto map = cluster_.catalog();
+    const auto map = read_map();
     if (!map) return forget_when_free(leaver);
     if (map->member(leaver) == nullptr || topology::is_active(*map, leaver)) {
       note(map->member(leaver) == nullptr ? "owner_removed" : "owner_stays");

@@ -44,6 +44,7 @@ class Mover {
   void rot(NodeId id);
   bool can_spare_a_copy();
   bool keeps_something(NodeId id);
+  std::optional<topology::Catalog> read_map();
   std::vector<NodeId> members();
   void note(const std::string& what);
   Rng& random() { return cluster_.world().random(); }
@@ -53,6 +54,7 @@ class Mover {
   std::function<void(NodeId)> on_down_;
   sim::Administrator administrator_;
   Time end_{};
+  MapEpoch newest_epoch_{};
   bool is_membership_changing_ = false;
   std::uint32_t copies_min_;  // at least 3 in a run that will harm a disk
   std::uint32_t copies_max_;  // so that one of the first members can always leave
