@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "tests/integration/nodes.h"
+#include "tests/integration/paused.h"
 #include "tests/remove_folder.h"
 
 namespace rift::lost_store_test {
@@ -65,7 +66,8 @@ TEST_F(LostStore, TheNextClusterInTheSamePlaceKeepsItsWrites) {
   ASSERT_TRUE(nodes_.client()->put("bank", "old", "1").is_done());
   const auto pids = nodes_.pids();
   const std::string folder = nodes_.plan().dir;
-  for (const int pid : pids) ::kill(pid, SIGSTOP);  // so that they notice nothing before SIGTERM
+  // The nodes must notice nothing before SIGTERM.
+  for (const int pid : pids) ASSERT_TRUE(test::pause_child(pid));
   test::remove_folder(folder);
 
   Nodes next({.dir = folder});

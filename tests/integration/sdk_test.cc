@@ -3,6 +3,7 @@
 
 #include "riftkv/client.h"
 #include "tests/integration/nodes.h"
+#include "tests/integration/paused.h"
 
 namespace rift::test::sdk_test {
 namespace {
@@ -176,7 +177,7 @@ TEST_F(Sdk, AnUnknownOutcomeIsSettledByResolveOrBySure) {
   const auto bank = riftkv::Client::connect({.endpoints = nodes_->addresses(), .deadline = 3s})->keyspace("bank");
   // The first write learns who leads, and the second connects to that node.
   for (int i = 0; i < 2; ++i) bank.put("u", "0", {.deadline = patience}).or_throw();
-  for (const int pid : nodes_->pids()) ::kill(pid, SIGSTOP);
+  for (const int pid : nodes_->pids()) ASSERT_TRUE(pause_child(pid));
   auto sure = bank.async_add("u", 10, {.sure = true}).future();
   const auto unknown = bank.add("u", 1, {.deadline = 4s});
   for (const int pid : nodes_->pids()) ::kill(pid, SIGCONT);
