@@ -133,25 +133,17 @@ void RedisLoad::scan(Time invoke, const Bytes& cursor, std::set<std::string> key
   });
 }
 
-std::uint64_t RedisLoad::history_compactions() {
-  const auto& marks = cluster_.world().recorder().marks();
-  const auto found = marks.find("cp.compact_proposed");
-  return found == marks.end() ? 0 : found->second;
-}
-
-// If the rival has set the watched key and then finds no result, the EXEC must fail. The rival
-// deletes the key again, so WATCH promises this only while the tombstone is not compacted.
+// If the rival has set the watched key and then finds no result, the EXEC must fail.
 void RedisLoad::race_with_watch() {
   SimRedisPort* port = any_port();
   if (port == nullptr) return;
   // Without a hash tag, half of the races span both partitions.
   const std::string tag = has_bulk_ ? fmt::format("w{}", ++names_) : fmt::format("{{{}}}", ++names_);
-  const auto wins_with = [this, tag, winners = std::make_shared<int>(0), compactions = history_compactions()](
-                             const Lines& expected, const char* mark) {
+  const auto wins_with = [this, tag, winners = std::make_shared<int>(0)](const Lines& expected, const char* mark) {
     return [=, this](const Lines& reply) {
       if (reply != expected) return;
       MARK(&cluster_.world().recorder(), mark);
-      if (++*winners == 2 && history_compactions() == compactions)
+      if (++*winners == 2)
         failures_.push_back(fmt::format("EXEC succeeded although the key {}lock was modified after WATCH", tag));
     };
   };

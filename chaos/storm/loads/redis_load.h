@@ -34,7 +34,6 @@ class RedisLoad {
   void read_set();
   void read_counter(std::uint64_t number);
   void scan(Time invoke, const Bytes& cursor, std::set<std::string> keys);
-  std::uint64_t history_compactions();
   void race_with_watch();
   Rng& random() { return cluster_.world().random(); }
   Time now() { return cluster_.world().now(); }
