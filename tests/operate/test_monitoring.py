@@ -113,7 +113,8 @@ def test_a_paused_node_shows_in_the_log_in_top_and_in_doctor(closed: Cluster) ->
         later.callback(closed.await_health)
         later.callback(paused.send_signal, signal.SIGCONT)
         paused.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, paused.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)  # until all threads have stopped
+        # Wait until all its threads have stopped.
+        os.waitid(os.P_PID, paused.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         closed.rift.setting(TRACEPARENT=PARENT).attempt(
             f"put --ks carts slow 1 -c all --via {closed.nodes[0].address} --deadline 1s"
         )

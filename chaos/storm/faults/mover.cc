@@ -32,7 +32,7 @@ Mover::Mover(sim::Cluster& cluster, std::vector<std::string> keyspaces, std::fun
   if (keeps_two_per_region()) copies_min_ = static_cast<std::uint32_t>(2 * regions().size());
 }
 
-// Nothing while the nodes that are up have only older maps than the mover has seen.
+// Returns the newest map and remembers its epoch. Returns nothing if every running node is behind.
 std::optional<topology::Catalog> Mover::read_map() {
   auto map = cluster_.catalog();
   if (!map || map->epoch < newest_epoch_) return std::nullopt;
@@ -135,7 +135,7 @@ void Mover::remove_member() {
   if (!can_region_spare(leaver)) return;
   is_membership_changing_ = true;
   administrator_.remove(leaver, [this, leaver] {
-    read_map();  // the map in which the member is leaving
+    read_map();  // so that no map from before the removal counts
     forget_when_free(leaver);
   });
 }
