@@ -24,6 +24,7 @@ namespace rift::cluster {
 namespace {
 
 constexpr Duration exit_poll_period = std::chrono::milliseconds(10);
+constexpr Duration stop_poll_period = std::chrono::milliseconds(1);
 
 tl::unexpected<Error> system_failure(int number) { return rift::fail(Code::io, std::strerror(number)); }
 
@@ -211,6 +212,14 @@ void wait_for_exit(pid_t pid, Duration limit) {
   // The process is gone, or no descriptor is free.
   while (process_exists(pid) && !peek_exit(pid) && steady_now() < deadline)
     std::this_thread::sleep_for(exit_poll_period);
+}
+
+bool wait_for_stop(pid_t child, Duration limit) {
+  for (const Time deadline = steady_now() + limit; !status_of_child(child, WNOHANG | WNOWAIT | WSTOPPED);) {
+    if (steady_now() >= deadline) return false;
+    std::this_thread::sleep_for(stop_poll_period);
+  }
+  return true;
 }
 
 std::optional<ProcessStatus> wait_and_reap(pid_t target) { return status_of_child(target, 0); }

@@ -54,6 +54,8 @@ bool send_signal(pid_t target, int number);
 bool process_exists(pid_t target);
 // Returns when the process has ended, or after `limit`. It need not be a child, and is not reaped.
 void wait_for_exit(pid_t pid, Duration limit);
+// Returns true once all threads of the child have stopped or ended, and false after `limit`.
+bool wait_for_stop(pid_t child, Duration limit);
 
 struct ProcessStatus {
   enum class Kind : std::uint8_t { exited, killed, stopped };

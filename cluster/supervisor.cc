@@ -259,8 +259,11 @@ class Supervisor::Impl {
 
   Result<void> pause(NodeId id) {
     TRY(signal(id, SIGSTOP));
-    nodes_.at(id).paused = true;
-    return {};
+    Node& node = nodes_.at(id);
+    node.paused = true;
+    // On a busy machine, a node can serve whole requests before all its threads have stopped.
+    if (wait_for_stop(node.child->pid(), options_.stop_limit)) return {};
+    return rift::fail(Code::timeout, to_string(id) + " got SIGSTOP, but has not stopped yet; its disk may be hanging");
   }
 
   Result<void> resume(NodeId id) {

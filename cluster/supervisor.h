@@ -62,7 +62,7 @@ class Supervisor {
   // Sends SIGKILL. The kernel keeps what the node had written and not synced; see lose_power().
   Result<void> kill(NodeId node);
   Result<void> stop(NodeId node);     // SIGTERM, then SIGKILL after stop_limit
-  Result<void> pause(NodeId node);    // SIGSTOP
+  Result<void> pause(NodeId node);    // SIGSTOP; returns when all its threads have stopped
   Result<void> resume(NodeId node);   // SIGCONT
   Result<void> restart(NodeId node);  // stops the node first if it runs
   void stop_all();                    // kills the nodes instead if the folder was lost

@@ -4,7 +4,6 @@
 #include <filesystem>
 
 #include "tests/integration/nodes.h"
-#include "tests/integration/paused.h"
 #include "tests/remove_folder.h"
 
 namespace rift::lost_store_test {
@@ -67,7 +66,7 @@ TEST_F(LostStore, TheNextClusterInTheSamePlaceKeepsItsWrites) {
   const auto pids = nodes_.pids();
   const std::string folder = nodes_.plan().dir;
   // The nodes must notice nothing before SIGTERM.
-  for (const int pid : pids) ASSERT_TRUE(test::pause_child(pid));
+  for (const NodeId id : nodes_.ids()) ASSERT_TRUE(nodes_.supervisor().pause(id));
   test::remove_folder(folder);
 
   Nodes next({.dir = folder});

@@ -1,9 +1,7 @@
 // The public SDK against real nodes.
-#include <csignal>
 
 #include "riftkv/client.h"
 #include "tests/integration/nodes.h"
-#include "tests/integration/paused.h"
 
 namespace rift::test::sdk_test {
 namespace {
@@ -177,10 +175,10 @@ TEST_F(Sdk, AnUnknownOutcomeIsSettledByResolveOrBySure) {
   const auto bank = riftkv::Client::connect({.endpoints = nodes_->addresses(), .deadline = 3s})->keyspace("bank");
   // The first write learns who leads, and the second connects to that node.
   for (int i = 0; i < 2; ++i) bank.put("u", "0", {.deadline = patience}).or_throw();
-  for (const int pid : nodes_->pids()) ASSERT_TRUE(pause_child(pid));
+  for (const NodeId id : nodes_->ids()) ASSERT_TRUE(nodes_->supervisor().pause(id));
   auto sure = bank.async_add("u", 10, {.sure = true}).future();
   const auto unknown = bank.add("u", 1, {.deadline = 4s});
-  for (const int pid : nodes_->pids()) ::kill(pid, SIGCONT);
+  for (const NodeId id : nodes_->ids()) ASSERT_TRUE(nodes_->supervisor().resume(id));
   ASSERT_TRUE(unknown.is_unknown()) << unknown.error().message();
   const auto resolved = unknown.resolve(patience);
   const auto settled = sure.get();
