@@ -322,7 +322,7 @@ struct Results {
   // scan, multi_get: the revision of the state that was read. txn, del_range: the revision of the
   // write; 0: nothing was written. watch: everything up to this revision has been delivered.
   Revision revision{};
-  Revision compacted{};         // watch, compact: history up to this revision is deleted
+  Revision compacted{};         // watch, compact, absent keys: history up to here is deleted
   std::uint64_t deleted = 0;    // del_range
   std::vector<Event> events{};  // watch: in order; all events of a revision come together
   // A watch over all partitions: the one that this answer is about. `revision` and `compacted` are

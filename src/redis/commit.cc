@@ -52,11 +52,12 @@ void cache_pages(Draft::Entry& entry, Snapshot& snapshot) {
   for (const auto& [id, page] : saved.pages) snapshot.cache({partition, saved.garbage.tree, id}, page);
 }
 
-Compare unchanged(const Item& item, std::span<const Job> jobs) {
+Compare unchanged(const Item& item, const Snapshot& snapshot, std::span<const Job> jobs) {
   const std::uint64_t revision = item.version.modify_revision.value();
   if (item.found) return {item.key, {.kind = Condition::Kind::version, .version = revision, .value = {}}};
+  const Revision since = next(snapshot.revision().value_or(Revision()));
   const bool is_watched = std::ranges::any_of(jobs, [&](const Job& job) { return job.watched.contains(item.key); });
-  return {item.key, {.kind = Condition::Kind::absent, .version = is_watched ? revision + 1 : 0, .value = {}}};
+  return {item.key, {.kind = Condition::Kind::absent, .version = is_watched ? since.value() : 0, .value = {}}};
 }
 
 }  // namespace
@@ -97,7 +98,7 @@ Result<Operands> plain_txn_of(Draft& draft, std::span<const Job> jobs) {
   Operands txn;
   bool needs_rows = false;
   for (const auto& [key, entry] : draft.entries()) {
-    if (entry.read != nullptr) txn.compares.push_back(unchanged(*entry.read, jobs));
+    if (entry.read != nullptr) txn.compares.push_back(unchanged(*entry.read, draft.snapshot(), jobs));
     if (!entry.is_changed) continue;
     // To delete an absent key changes nothing, but a WATCH must notice that this one came and went.
     if (!entry.exists() && (entry.read == nullptr || !entry.read->found))

@@ -27,7 +27,8 @@ bool has_rows(const Item& item) { return !decode_value(item.value).is_packed; }
 
 }  // namespace
 
-// A txn of gets locks its keys, so no writer can make it begin again. It cannot return rows.
+// A txn of gets locks its keys, so no writer can make it begin again. It cannot return rows, or the
+// compacted revisions that WATCH needs.
 void CpQueue::read_with_locks(Group& group) {
   const bool reads_ttl = std::ranges::any_of(group.jobs, &Job::reads_ttl);
   Request request = request_for(group.jobs.front().keys.front(), group);
@@ -104,6 +105,7 @@ void CpQueue::on_reads(Group& group) {
         return finish_with(group, Reply::error("REFUSED nothing was changed: this node has not reached all members "
                                                "since its upgrade, so it cannot read large collections yet"));
       // A txn that only reads reports no revision.
+      results.revision = std::max(results.revision, results.compacted);
       for (const Item& item : results.items)
         results.revision = std::max(results.revision, item.version.modify_revision);
     }

@@ -1,7 +1,5 @@
 #include "redis/job.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "redis/cpu_budget.h"
@@ -11,11 +9,14 @@
 namespace rift::redis {
 namespace {
 
-bool has_changed(const std::map<Bytes, Revision>& watched, Draft& draft) {
-  return std::ranges::any_of(watched, [&](const auto& key) {
-    const Draft::Entry& entry = draft.at(key.first);
-    return entry.is_changed || entry.read == nullptr || entry.read->version.modify_revision != key.second;
-  });
+bool may_have_changed(const Bytes& key, const WatchedKey& watched, Draft& draft) {
+  const Draft::Entry& entry = draft.at(key);
+  if (entry.is_changed || entry.read == nullptr) return true;
+  const Revision modified = entry.read->version.modify_revision;
+  if (modified != Revision()) return modified != watched.modified;
+  // The key may have come and gone, and compaction may have erased its tombstone.
+  const Snapshot& snapshot = draft.snapshot();
+  return watched.modified != Revision() || snapshot.parts().at(snapshot.partition_of(key)).compacted > watched.read_at;
 }
 
 // The reply of a job that need not run.
@@ -23,7 +24,10 @@ std::optional<Reply> reply_without_run(const Job& job, Draft& draft) {
   if (!job.refusal.empty()) return Reply::error(job.refusal);
   if (job.is_client_dropped && *job.is_client_dropped) return Reply::error(no_room_error());
   if (auto reply = job.blocks() && job.services.why_not_wait ? job.services.why_not_wait() : std::nullopt) return reply;
-  return has_changed(job.watched, draft) ? std::optional(Reply::null_array()) : std::nullopt;
+  for (const auto& [key, watched] : job.watched) {
+    if (may_have_changed(key, watched, draft)) return Reply::null_array();
+  }
+  return std::nullopt;
 }
 
 std::size_t text_bytes(const Reply& reply) {
@@ -76,9 +80,9 @@ void Job::add(Invocation invocation) {
   invocations.push_back(std::move(invocation));
 }
 
-void Job::watch(std::map<Bytes, Revision> revisions) {
-  watched = std::move(revisions);
-  for (const auto& [key, revision] : watched) keys.push_back(key);
+void Job::watch(std::map<Bytes, WatchedKey> read) {
+  watched = std::move(read);
+  for (const auto& [key, revisions] : watched) keys.push_back(key);
   reads = reads || !watched.empty();
 }
 

@@ -22,10 +22,16 @@ struct JobRun {
   bool was_stopped = false;
 };
 
+// What WATCH has read of a key.
+struct WatchedKey {
+  Revision modified{};  // zero: the key had no record, not even a tombstone
+  Revision read_at{};   // of its partition
+};
+
 struct Job {
   std::vector<Invocation> invocations{};
   bool is_exec = false;
-  std::map<Bytes, Revision> watched{};  // EXEC does nothing if one of these has another revision
+  std::map<Bytes, WatchedKey> watched{};  // EXEC does nothing if one of these may have changed
   Protocol protocol = Protocol::resp2;
   Level level = Level::unspecified;
   Time deadline{};
@@ -54,7 +60,7 @@ struct Job {
   } hold{};
 
   void add(Invocation invocation);
-  void watch(std::map<Bytes, Revision> revisions);
+  void watch(std::map<Bytes, WatchedKey> read);
   bool blocks() const { return !is_exec && !invocations.empty() && (invocations[0].flags & Command::blocks) != 0; }
   // A job whose reply cannot be delivered whole is stopped, because it may remove what it returns.
   // `ready_key` is for a blocked command, which then ignores its other keys. A run that only

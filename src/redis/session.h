@@ -79,7 +79,7 @@ class Session : public std::enable_shared_from_this<Session> {
   struct Transaction {
     std::optional<Job> queued{};  // present between MULTI and EXEC
     bool has_failed = false;
-    std::map<Bytes, Revision> watched{};
+    std::map<Bytes, WatchedKey> watched{};
     KeyspaceId watched_in{};
   };
   struct Visitor {

@@ -6,6 +6,27 @@
 #include "redis/session.h"
 
 namespace rift::redis {
+namespace {
+
+// The reads of one WATCH command.
+struct WatchReads {
+  std::size_t open = 0;
+  std::function<void(const Reply&)> done{};
+  std::map<Bytes, WatchedKey> keys{};
+  std::optional<Reply> error{};
+
+  void take(const Response& response) {
+    --open;
+    if (response.outcome != Outcome::done) {
+      error = error_of(response);
+      return;
+    }
+    for (const Item& item : response.results->items)
+      keys[Bytes(item.key.view())] = {.modified = item.version.modify_revision, .read_at = response.results->revision};
+  }
+};
+
+}  // namespace
 
 // In ap, MULTI itself is accepted and its commands are refused. Clients send them without waiting
 // for its reply, and after a refused MULTI each would run alone.
@@ -60,16 +81,22 @@ Session::Answer Session::watch(const Words& words) {
   if (transaction_.watched.size() + words.size() - 1 > limits::txn_operations_max)
     return error(fmt::format("at most {} keys can be watched", limits::txn_operations_max));
   transaction_.watched_in = chosen.id;
-  shared_.store.send(read_request(chosen.name, {words.begin() + 1, words.end()}, Level::majority),
-                     shared_.store.now().steady + command_budget,
-                     [weak = weak_from_this(), done = reserve_alone(), had_failed](const Response& response) {
-                       const auto self = weak.lock();
-                       if (!self || response.outcome != Outcome::done) return done(error_of(response));
-                       for (const Item& item : response.results->items)
-                         self->transaction_.watched.try_emplace(Bytes(item.key.view()), item.version.modify_revision);
-                       self->transaction_.has_failed = had_failed;
-                       done(Reply::ok());
-                     });
+  // Each partition has its own revisions, and a read of several reports none.
+  std::map<PartitionId, std::vector<Bytes>> parts;
+  for (const Bytes& key : std::span(words).subspan(1)) parts[topology::place(chosen, key).id].push_back(key);
+  const auto reads = std::make_shared<WatchReads>(WatchReads{.open = parts.size(), .done = reserve_alone()});
+  const auto on_read = [weak = weak_from_this(), reads, had_failed](const Response& response) {
+    reads->take(response);
+    if (reads->open > 0) return;
+    const auto self = weak.lock();
+    if (!self || reads->error) return reads->done(reads->error.value_or(Reply::ok()));
+    self->transaction_.watched.merge(reads->keys);
+    self->transaction_.has_failed = had_failed;
+    reads->done(Reply::ok());
+  };
+  for (const auto& [partition, keys] : parts)
+    shared_.store.send(read_request(chosen.name, keys, Level::majority), shared_.store.now().steady + command_budget,
+                       on_read);
   return std::nullopt;
 }
 

@@ -1,5 +1,7 @@
 #include "redis/snapshot.h"
 
+#include <algorithm>
+
 #include "base/hash.h"
 #include "kv/bulk.h"
 #include "topology/catalog.h"
@@ -61,6 +63,7 @@ bool Snapshot::take(PartitionId partition, const Results& results, std::uint64_t
   Part& part = parts_.at(partition);
   if (!part.revision) part.revision = results.revision;
   if (part.token == 0) part.token = token;
+  part.compacted = std::max(part.compacted, results.compacted);
   for (const Item& item : results.items) {
     if (!item.key.empty()) {
       const Revision changed = item.version.modify_revision;  // zero: not even a tombstone

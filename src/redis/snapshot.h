@@ -25,6 +25,7 @@ class Snapshot {
     Bytes key{};                         // routes them
     std::optional<Revision> revision{};  // of the first one
     std::uint64_t token = 0;             // likewise
+    Revision compacted{};                // a key without a record may have changed up to here
     std::set<Bytes> missing_keys{};
     std::map<PageId, std::uint64_t> missing_pages{};  // with their hashes
     std::vector<Step> next_steps() const;             // of a bulk read

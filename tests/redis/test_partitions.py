@@ -63,6 +63,35 @@ def test_large_values(clients: list[Any]) -> None:
     assert clients[1].mget(list(values)) == list(values.values())
 
 
+@pytest.mark.parametrize("command", [("SET", "result", 1), ("GET", "result"), ("TTL", "result")])
+def test_watch_outlasts_a_compaction(cluster: Cluster, clients: list[Any], command: tuple[Any, ...]) -> None:
+    keys = [f"absent:{command[0]}:{n}" for n in range(8)]
+    wide = next(it for it in cluster.rift.json("keyspace ls")["keyspaces"] if it["name"] == "wide")
+
+    def compact(key: str) -> None:
+        number = cluster.rift.json(f"inspect --ks wide {key}")["partition"].removeprefix("wide/")
+        partition = wide["partitions"][int(number)]["id"]
+        revision = cluster.rift.json(f"mget --ks wide {key}")["results"]["revision"]
+        cluster.rift(f"compact --ks wide --partition {partition} --revision {revision}")
+
+    with clients[0].pipeline() as pipe:
+        # The partitions have different revisions, and none may count for another.
+        for _ in range(20):
+            clients[1].incr(f"{{{keys[0]}}}:busy")
+        compact(keys[0])
+        pipe.watch(*keys)
+        clients[1].incr(f"{{{keys[0]}}}:busy")
+        pipe.multi()
+        assert len(pipe.execute_command(*command).execute()) == 1
+        for key in keys:
+            pipe.watch(*keys)
+            assert clients[1].set(key, 1) and clients[1].delete(key)
+            compact(key)
+            pipe.multi()
+            with pytest.raises(redis.WatchError):
+                pipe.execute_command(*command).execute()
+
+
 def test_a_multi_wakes_clients_that_wait_in_each_partition(clients: list[Any]) -> None:
     queues = [f"queue:{n}" for n in range(6)]
     with pytest.raises(redis.ResponseError, match="a blocking command works within one"):

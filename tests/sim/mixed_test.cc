@@ -54,6 +54,7 @@ TEST(Mixed, CopiesEndEqualWithoutLossOrZombie) {
                            "sim.collections_have_pages",
                            "sim.exec_won",
                            "sim.exec_lost",
+                           "sim.exec_lost_after_compaction",
                            "sim.mget_saw_mset",
                            "sim.multis_overlap",
                            "record_rotten"}) {

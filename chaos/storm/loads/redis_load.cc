@@ -1,5 +1,7 @@
 #include "chaos/storm/loads/redis_load.h"
 
+#include <array>
+
 #include <fmt/format.h>
 
 #include "topology/owners.h"
@@ -15,6 +17,10 @@ void end_write(ElementJudge::Write& write, Outcome outcome, Time now) {
   write.outcome = outcome;
   write.complete = now;
   write.receipt.asked = Level::majority;
+}
+
+std::string missed_change(const std::string& tag) {
+  return fmt::format("EXEC succeeded although the key {}lock was modified after WATCH", tag);
 }
 
 }  // namespace
@@ -46,7 +52,8 @@ void RedisLoad::act() {
   if (dice == 2) return read_set();
   if (dice == 3) return scan(now(), {}, {});
   if (dice == 4) return read_counter(increments_ / increments_per_key);
-  dice < 7 ? increment() : race_with_watch();
+  if (dice < 7) return increment();
+  random().chance(0.1) ? watch_across_compaction() : race_with_watch();
 }
 
 SimRedisPort* RedisLoad::any_port() {
@@ -133,18 +140,19 @@ void RedisLoad::scan(Time invoke, const Bytes& cursor, std::set<std::string> key
   });
 }
 
+// Without a hash tag, half of the transactions span both partitions.
+std::string RedisLoad::new_tag() { return has_bulk_ ? fmt::format("w{}", ++names_) : fmt::format("{{{}}}", ++names_); }
+
 // If the rival has set the watched key and then finds no result, the EXEC must fail.
 void RedisLoad::race_with_watch() {
   SimRedisPort* port = any_port();
   if (port == nullptr) return;
-  // Without a hash tag, half of the races span both partitions.
-  const std::string tag = has_bulk_ ? fmt::format("w{}", ++names_) : fmt::format("{{{}}}", ++names_);
+  const std::string tag = new_tag();
   const auto wins_with = [this, tag, winners = std::make_shared<int>(0)](const Lines& expected, const char* mark) {
     return [=, this](const Lines& reply) {
       if (reply != expected) return;
       MARK(&cluster_.world().recorder(), mark);
-      if (++*winners == 2)
-        failures_.push_back(fmt::format("EXEC succeeded although the key {}lock was modified after WATCH", tag));
+      if (++*winners == 2) failures_.push_back(missed_change(tag));
     };
   };
   const redis::SessionId session = port->open();
@@ -153,6 +161,37 @@ void RedisLoad::race_with_watch() {
                wins_with({"+OK", "+QUEUED", "*1", "+OK"}, "sim.exec_won"));
     send(fmt::format("SET {0}lock 1\nGET {0}result\nDEL {0}lock", tag),
          wins_with({"+OK", "$-1", ":1"}, "sim.exec_lost"));
+  });
+}
+
+// The watched key comes and goes, and its tombstone is compacted. The EXEC must still fail.
+void RedisLoad::watch_across_compaction() {
+  SimRedisPort* port = any_port();
+  if (port == nullptr) return;
+  const std::string tag = new_tag();
+  const redis::SessionId session = port->open();
+  // Each of them reads the watched key in another way.
+  constexpr std::array commands = {"INCR", "GET", "TTL"};
+  const auto exec = [=, this, command = commands.at(random().below(commands.size()))] {
+    port->send(session, fmt::format("MULTI\n{} {}result\nEXEC", command, tag), [=, this](const Lines& reply) {
+      if (reply.at(2) == "*-1") MARK(&cluster_.world().recorder(), "sim.exec_lost_after_compaction");
+      if (reply.at(2) == "*1") failures_.push_back(missed_change(tag));
+    });
+  };
+  port->send(session, fmt::format("WATCH {}lock", tag), [=, this](const Lines&) {
+    send(fmt::format("SET {0}lock 1\nDEL {0}lock", tag), [=, this](const Lines& reply) {
+      if (reply == Lines{"+OK", ":1"}) compact_past(tag + "lock", exec);
+    });
+  });
+}
+
+void RedisLoad::compact_past(const std::string& key, std::function<void()> then) {
+  caller::Operation operation{.keyspace = keyspace().name, .key = Bytes(key), .deadline = redis_timeout};
+  client_.submit(operation, [=, this](const caller::Completion& read) {
+    caller::Operation compact{.keyspace = operation.keyspace, .verb = Verb::compact, .deadline = redis_timeout};
+    compact.partition = topology::place(map_->keyspaces.at(operation.keyspace), key).id;
+    compact.operands.ensure().revision = read.response.version.modify_revision;
+    client_.submit(compact, [then](const caller::Completion&) { then(); });
   });
 }
 

@@ -34,7 +34,10 @@ class RedisLoad {
   void read_set();
   void read_counter(std::uint64_t number);
   void scan(Time invoke, const Bytes& cursor, std::set<std::string> keys);
+  std::string new_tag();
   void race_with_watch();
+  void watch_across_compaction();
+  void compact_past(const std::string& key, std::function<void()> then);
   Rng& random() { return cluster_.world().random(); }
   Time now() { return cluster_.world().now(); }
 

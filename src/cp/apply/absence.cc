@@ -68,8 +68,11 @@ Result<void> decide_absences(std::span<Request> writes, const Core& core, Turn& 
       if (!is_absent_since(compare)) continue;
       const Revision since(std::exchange(compare.condition.version, 0));
       const auto stored = TRY(read_value(core.space, compare.key, turn));
-      if (!knows_unapplied(core) || written.contains(compare.key) || (stored && stored->modify_revision >= since))
-        compare.condition = never_true();
+      // Compaction erases tombstones. Earlier releases send revision 1 for every key without a
+      // record, and would retry for ever if that failed.
+      const Revision floor = since > Revision(1) ? core.applier.applied().compacted : Revision();
+      const Revision changed = stored ? stored->modify_revision : floor;
+      if (!knows_unapplied(core) || written.contains(compare.key) || changed >= since) compare.condition = never_true();
     }
     add_written_keys(write, written);
   }

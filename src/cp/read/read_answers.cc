@@ -111,6 +111,7 @@ Result<void> Reads::answer_multi_get(const Operands& operands, Response& respons
                                "read fewer keys per request");
       return {};
     }
+    if (!item.found) response.results->compacted = core_.applier.applied().compacted;
     response.results->items.push_back(std::move(item));
   }
   return {};

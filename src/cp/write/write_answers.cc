@@ -25,6 +25,13 @@ std::string why_not(const Applied& result) {
              : "the condition did not hold";
 }
 
+// Like a get, such a txn reports the compacted revision. The replicated result cannot include it,
+// because earlier releases apply the same log.
+bool has_only_read_absence(const Applied& txn) {
+  return txn.results && txn.results->revision == Revision() && !txn.duplicate &&
+         !std::ranges::all_of(txn.results->items, &Item::found);
+}
+
 }  // namespace
 
 // An applied entry with the term and index of a proposal is that proposal.
@@ -67,6 +74,8 @@ Response Writes::response_to(const Waiter& waiter, const raft::Entry& entry, con
   response.receipt.duplicate = result.duplicate;
   if (waiter.verb == Verb::del_range && result.duplicate && response.results)
     response.results->succeeded = !result.seen_omitted;
+  if (waiter.verb == Verb::txn && has_only_read_absence(result))
+    response.results->compacted = core_.applier.applied().compacted;
   if (result.code != Code::ok) {
     response.why = why_not(result);
   } else if (result.seen_omitted) {

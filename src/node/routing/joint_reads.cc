@@ -42,9 +42,11 @@ class Gathering : public JointRequest {
     if (!receipt_) receipt_ = part.receipt;
     if (--missing_ > 0) return {};
     const Revision revision = results_.size() == 1 ? results_.front().revision : Revision();
+    const Revision compacted = results_.size() == 1 ? results_.front().compacted : Revision();
     auto whole = join(std::move(results_));
     if (!whole) return {.answer = refuse({}, whole.error().code, whole.error().detail)};
     whole->revision = revision;
+    whole->compacted = compacted;
     part.results = std::move(*whole);
     part.receipt = std::move(*receipt_);
     return {.answer = std::move(part)};

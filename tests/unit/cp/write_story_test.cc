@@ -39,6 +39,29 @@ TEST(CpWrites, PutGetCasDelWithReceipts) {
   group.expect_convergence();
 }
 
+TEST(CpWrites, AKeyIsNotAbsentSinceACompactedRevision) {
+  Group group;
+  const auto is_absent_since = [&](std::uint64_t revision) {
+    Request txn = kit::get("k");
+    txn.verb = Verb::txn;
+    txn.operands = Operands{.compares = {{"k", {.kind = Condition::Kind::absent, .version = revision, .value = {}}}},
+                            .then_steps = {{.verb = Verb::put, .key = "result"}}};
+    return group.write(txn).results->succeeded;
+  };
+  for (const Request& write : {put("other", "1"), put("k", "1"), del("k")}) group.write(write);
+  EXPECT_FALSE(is_absent_since(3));
+  Request compact = kit::get("");
+  compact.verb = Verb::compact;
+  compact.operands.ensure().revision = Revision(3);
+  ASSERT_EQ(group.write(compact).code, Code::ok);
+  group.write(put("other", "2"));  // the next entry erases the tombstone
+  ASSERT_EQ(group.write(kit::get("k")).version.modify_revision, Revision());
+  EXPECT_FALSE(is_absent_since(2));
+  EXPECT_FALSE(is_absent_since(3));
+  EXPECT_TRUE(is_absent_since(4));
+  EXPECT_TRUE(is_absent_since(1));  // as earlier releases ask
+}
+
 TEST(CpWrites, ARoundOfManyIsOneEntryAndOneAppliedRecord) {
   Group group;
   const NodeId leader = group.elect();

@@ -159,6 +159,23 @@ TEST_F(RedisOnCp, AChangeOfTheValueKeepsTheTimeToLive) {
   EXPECT_EQ(ask(a, "ttl n\nset n 5\nttl n"), ":60 +OK :-1");
 }
 
+TEST(RedisDuringAnUpgrade, TheLeaderChecksAWatchedKeyFromTheLastRead) {
+  Port port(/*has_bulk=*/false);
+  port.intercept = [&](const Request& request) {
+    Response response = port.execute(request);
+    // A txn that only reads reports no revision.
+    response.results->revision = Revision(request.verb == Verb::multi_get ? 7 : 0);
+    response.results->compacted = Revision(5);
+    return response;
+  };
+  const SessionId id = port.open();
+  const auto since = [&] { return port.requests.back().operands->compares.front().condition.version; };
+  EXPECT_THAT(port.ask(id, "watch a\nmulti\nset b 1\nexec"), testing::EndsWith("*1 +OK"));
+  EXPECT_EQ(since(), 8U);
+  EXPECT_THAT(port.ask(id, "watch a\nmulti\nttl a\nset b 1\nexec"), testing::EndsWith("*2 :-2 +OK"));
+  EXPECT_EQ(since(), 6U);
+}
+
 TEST(RedisDuringAnUpgrade, SendsOnlyWhatEarlierReleasesKnow) {
   Port port(/*has_bulk=*/false);
   const SessionId id = port.open();

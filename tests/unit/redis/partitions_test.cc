@@ -62,6 +62,17 @@ TEST_F(RedisAcrossPartitions, AWatchedKeyCountsUntilTheCommit) {
   EXPECT_FALSE(keys["x"].value);
 }
 
+TEST_F(RedisAcrossPartitions, AWatchThatFailsInOnePartitionFailsTheExec) {
+  for (const char* key : {"x", "y"}) {
+    intercept = [&](const Request& request) {
+      return request.key == Bytes(key) ? std::optional(refuse(request.id, Code::invalid, "no")) : std::nullopt;
+    };
+    EXPECT_THAT(ask(a, "watch x y\nmulti\nset z 1\nexec"),
+                testing::AllOf(testing::StartsWith("-"), testing::HasSubstr("-EXECABORT")));
+  }
+  EXPECT_FALSE(keys["z"].value);
+}
+
 TEST_F(RedisAcrossPartitions, AReadNeverSeesHalfOfAWrite) {
   fill_list("{x}list");
   int reads = 0;
