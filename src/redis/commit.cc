@@ -55,9 +55,14 @@ void cache_pages(Draft::Entry& entry, Snapshot& snapshot) {
 Compare unchanged(const Item& item, const Snapshot& snapshot, std::span<const Job> jobs) {
   const std::uint64_t revision = item.version.modify_revision.value();
   if (item.found) return {item.key, {.kind = Condition::Kind::version, .version = revision, .value = {}}};
-  const Revision since = next(snapshot.revision().value_or(Revision()));
-  const bool is_watched = std::ranges::any_of(jobs, [&](const Job& job) { return job.watched.contains(item.key); });
-  return {item.key, {.kind = Condition::Kind::absent, .version = is_watched ? since.value() : 0, .value = {}}};
+  // The read is no older than any WATCH, even if it reports a lower revision.
+  const Revision read_at = snapshot.revision().value_or(Revision());
+  Revision since;
+  for (const Job& job : jobs) {
+    if (const auto watched = job.watched.find(item.key); watched != job.watched.end())
+      since = std::max({since, next(read_at), next(watched->second.read_at)});
+  }
+  return {item.key, {.kind = Condition::Kind::absent, .version = since.value(), .value = {}}};
 }
 
 }  // namespace

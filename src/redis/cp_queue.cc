@@ -160,9 +160,8 @@ void CpQueue::begin(std::vector<Job> jobs) {
     for (const Bytes& key : job.reads ? job.keys : std::span<const Bytes>()) group.snapshot.find(key);
   }
   if (group.snapshot.misses() == 0) return run(group);
-  const auto only_reads = [](const Job& job) { return !job.writes && job.watched.empty(); };
   if (options_.spans && conflicts_ == 0 && group.snapshot.misses() <= limits::batch_ops_max &&
-      std::ranges::all_of(group.jobs, only_reads))
+      std::ranges::none_of(group.jobs, &Job::writes))
     return read_with_locks(group);
   for (const Bytes& key : likely_keys_) group.snapshot.find(key);
   read(group);

@@ -78,6 +78,7 @@ class CpQueue {
 
   // cp_queue_reads.cc
   void read_with_locks(Group& group);
+  void read_compacted_revisions(Group& group);
   void read(Group& group);
   Request read_of(const Snapshot::Part& part, const Group& group) const;
   void on_reads(Group& group);

@@ -1,5 +1,6 @@
 // The part of CpQueue that fills the Snapshot of a group.
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -25,10 +26,20 @@ bool is_too_long(const Group& group, Duration taken) {
 
 bool has_rows(const Item& item) { return !decode_value(item.value).is_packed; }
 
+// Returns one such key of each partition.
+std::map<PartitionId, Bytes> watched_without_record(const Group& group) {
+  std::map<PartitionId, Bytes> keys;
+  for (const auto& [key, item] : group.snapshot.items()) {
+    if (item.version.modify_revision != Revision()) continue;
+    if (std::ranges::any_of(group.jobs, [&name = key](const Job& job) { return job.watched.contains(name); }))
+      keys.try_emplace(group.snapshot.partition_of(key), key);
+  }
+  return keys;
+}
+
 }  // namespace
 
-// A txn of gets locks its keys, so no writer can make it begin again. It cannot return rows, or the
-// compacted revisions that WATCH needs.
+// A txn of gets locks its keys, so no writer can make it begin again. It cannot return rows.
 void CpQueue::read_with_locks(Group& group) {
   const bool reads_ttl = std::ranges::any_of(group.jobs, &Job::reads_ttl);
   Request request = request_for(group.jobs.front().keys.front(), group);
@@ -41,8 +52,31 @@ void CpQueue::read_with_locks(Group& group) {
     if (response.outcome != Outcome::done) return on_refusal(group, response);
     if (std::ranges::any_of(response.results->items, has_rows)) return read(group);
     for (const Item& item : response.results->items) group.snapshot.add(item);
-    run(group);
+    read_compacted_revisions(group);
   });
+}
+
+// A watched key without a record needs the compacted revision of its partition, which a txn across
+// partitions does not report. That revision only grows, so a later read is safe.
+void CpQueue::read_compacted_revisions(Group& group) {
+  const std::map<PartitionId, Bytes> keys = watched_without_record(group);
+  if (keys.empty()) return run(group);
+  const auto on_read = [this, &group](PartitionId partition, Response response) {
+    group.answers.emplace_back(partition, std::move(response));
+    if (--group.open_reads > 0) return;
+    for (const auto& [id, answer] : std::exchange(group.answers, {})) {
+      if (answer.outcome != Outcome::done) return on_refusal(group, answer);
+      group.snapshot.note_compacted(id, answer.results->compacted);
+    }
+    run(group);
+  };
+  for (const auto& [partition, key] : keys) {
+    Request request = read_request(options_.keyspace, {key}, Level::majority);
+    request.partition = partition;
+    request.operands->is_bulk = true;
+    ++group.open_reads;
+    send(std::move(request), group.jobs.front().deadline, std::bind_front(on_read, partition));
+  }
 }
 
 void CpQueue::read(Group& group) {

@@ -63,7 +63,7 @@ bool Snapshot::take(PartitionId partition, const Results& results, std::uint64_t
   Part& part = parts_.at(partition);
   if (!part.revision) part.revision = results.revision;
   if (part.token == 0) part.token = token;
-  part.compacted = std::max(part.compacted, results.compacted);
+  note_compacted(partition, results.compacted);
   for (const Item& item : results.items) {
     if (!item.key.empty()) {
       const Revision changed = item.version.modify_revision;  // zero: not even a tombstone
@@ -85,6 +85,11 @@ void Snapshot::add(const Item& item) {
   if (misses_ > 0) misses_ -= parts_[partition_of(item.key)].missing_keys.erase(item.key);
   items_[item.key] = item;
   bytes_ += item.value.size() + item.rows.size();
+}
+
+void Snapshot::note_compacted(PartitionId partition, Revision revision) {
+  Revision& compacted = parts_.at(partition).compacted;
+  compacted = std::max(compacted, revision);
 }
 
 Result<const rows::Page*> Snapshot::add(const PageCache::Name& name, const Bytes& stored) {

@@ -49,6 +49,7 @@ class Snapshot {
   // Takes the answer to next_steps(). Returns false if an item has changed since the first answer.
   bool take(PartitionId partition, const Results& results, std::uint64_t token);
   void add(const Item& item);
+  void note_compacted(PartitionId partition, Revision revision);
   // Keeps a page that this node is about to commit.
   void cache(const PageCache::Name& name, const Bytes& stored);
 

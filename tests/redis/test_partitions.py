@@ -73,6 +73,7 @@ def test_watch_outlasts_a_compaction(cluster: Cluster, clients: list[Any], comma
         partition = wide["partitions"][int(number)]["id"]
         revision = cluster.rift.json(f"mget --ks wide {key}")["results"]["revision"]
         cluster.rift(f"compact --ks wide --partition {partition} --revision {revision}")
+        assert cluster.rift.json(f"mget --ks wide {key}")["results"]["compacted"] == revision
 
     with clients[0].pipeline() as pipe:
         # The partitions have different revisions, and none may count for another.

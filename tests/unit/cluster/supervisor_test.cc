@@ -64,8 +64,11 @@ TEST(Supervisor, StartsKillsPausesAndRestartsByNode) {
   ASSERT_TRUE(supervisor->restart(NodeId(1)));
   EXPECT_NE(report_of(*supervisor, NodeId(1)).pid, first.pid);
   ASSERT_TRUE(supervisor->pause(NodeId(2)));
-  EXPECT_EQ(report_of(*supervisor, NodeId(2)).state, NodeState::paused);
+  const NodeReport paused = report_of(*supervisor, NodeId(2));
+  EXPECT_EQ(paused.state, NodeState::paused);
+  EXPECT_TRUE(wait_for_stop(paused.pid, Duration::zero()));
   ASSERT_TRUE(supervisor->resume(NodeId(2)));
+  EXPECT_FALSE(wait_for_stop(paused.pid, std::chrono::milliseconds(5)));
   EXPECT_EQ(report_of(*supervisor, NodeId(2)).state, NodeState::running);
 
   ASSERT_TRUE(supervisor->pause(NodeId(2)));

@@ -161,19 +161,20 @@ TEST_F(RedisOnCp, AChangeOfTheValueKeepsTheTimeToLive) {
 
 TEST(RedisDuringAnUpgrade, TheLeaderChecksAWatchedKeyFromTheLastRead) {
   Port port(/*has_bulk=*/false);
+  Revision revision(7);
   port.intercept = [&](const Request& request) {
     Response response = port.execute(request);
     // A txn that only reads reports no revision.
-    response.results->revision = Revision(request.verb == Verb::multi_get ? 7 : 0);
+    response.results->revision = request.verb == Verb::multi_get ? revision = next(revision) : Revision();
     response.results->compacted = Revision(5);
     return response;
   };
   const SessionId id = port.open();
   const auto since = [&] { return port.requests.back().operands->compares.front().condition.version; };
   EXPECT_THAT(port.ask(id, "watch a\nmulti\nset b 1\nexec"), testing::EndsWith("*1 +OK"));
-  EXPECT_EQ(since(), 8U);
+  EXPECT_EQ(since(), 10U);  // WATCH read at 8, and EXEC at 9
   EXPECT_THAT(port.ask(id, "watch a\nmulti\nttl a\nset b 1\nexec"), testing::EndsWith("*2 :-2 +OK"));
-  EXPECT_EQ(since(), 6U);
+  EXPECT_EQ(since(), 11U);  // WATCH read at 10
 }
 
 TEST(RedisDuringAnUpgrade, SendsOnlyWhatEarlierReleasesKnow) {

@@ -62,13 +62,22 @@ TEST_F(RedisAcrossPartitions, AWatchedKeyCountsUntilTheCommit) {
   EXPECT_FALSE(keys["x"].value);
 }
 
+TEST_F(RedisAcrossPartitions, WritersCannotStarveAnExecThatOnlyReads) {
+  intercept = [&](const Request&) {
+    change("x", "1"), change("y", "1");
+    return std::nullopt;
+  };
+  ASSERT_EQ(ask(a, "watch z"), "+OK");
+  EXPECT_THAT(ask(a, "multi\nmget x y\nexec"), EndsWith("*1 *2 $1 1 $1 1"));
+  EXPECT_EQ(requests.size(), 3U);
+}
+
 TEST_F(RedisAcrossPartitions, AWatchThatFailsInOnePartitionFailsTheExec) {
   for (const char* key : {"x", "y"}) {
     intercept = [&](const Request& request) {
       return request.key == Bytes(key) ? std::optional(refuse(request.id, Code::invalid, "no")) : std::nullopt;
     };
-    EXPECT_THAT(ask(a, "watch x y\nmulti\nset z 1\nexec"),
-                testing::AllOf(testing::StartsWith("-"), testing::HasSubstr("-EXECABORT")));
+    EXPECT_THAT(ask(a, "watch x y\nmulti\nset z 1\nexec"), testing::AllOf(StartsWith("-"), HasSubstr("-EXECABORT")));
   }
   EXPECT_FALSE(keys["z"].value);
 }

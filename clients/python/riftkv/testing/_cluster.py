@@ -134,7 +134,7 @@ class Cluster:
         self._signal("start", node)
 
     def pause(self, node: str | Iterable[str]) -> None:
-        """Sends SIGSTOP."""
+        """Sends SIGSTOP, and returns when the node has stopped."""
         self._signal("pause", node)
 
     def resume(self, node: str | Iterable[str]) -> None:
