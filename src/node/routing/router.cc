@@ -338,11 +338,20 @@ void Router::on_stopped(PartitionId partition, const std::string& reason) {
   }
 }
 
+// This node's own refusals must name its map too. A client with an older map may know only former
+// owners, and would give up on them.
+void Router::name_map(Receipt& receipt) const {
+  if (receipt.epoch != MapEpoch() || !map_.catalog()) return;
+  receipt.epoch = map_.catalog()->epoch;
+  receipt.map_age = map_.age();
+}
+
 void Router::flush() {
   if (leader_wait_.is_active()) end_leader_waits();
   for (auto& [peer, response] : requests_.take_peer_replies()) answer_peer(peer, std::move(response));
   fail_unsent_forwards(loop_.outbox().flush(map_.durable_epoch()));
   for (auto& [sink, responses] : requests_.take_sink_replies()) {
+    for (Response& response : responses) name_map(response.receipt);
     if (const auto it = sinks_.find(sink); it != sinks_.end()) it->second->deliver(std::move(responses));
   }
 }

@@ -82,6 +82,7 @@ class Router {
   // Requests::open() and finish(), with the meter.
   RequestId open_request(Origin origin, Request& request, const topology::Keyspace& keyspace, bool may_forward);
   void finish(Response response);
+  void name_map(Receipt& receipt) const;
   void give_up(RequestId request);
   bool ends_forwarded_watch(OpenRequest& open, const Response& response);
   Result<const topology::Keyspace*> find_keyspace(const Request& request) const;

@@ -178,6 +178,20 @@ TEST(Forwarding, FailsAsNotDoneWhenNothingWasSent) {
   EXPECT_EQ(response.outcome, Outcome::not_done);
 }
 
+// The client may have chosen this node by a map in which it was the only owner.
+TEST(Forwarding, EveryRefusalNamesTheMap) {
+  WithOthers world;
+  const MapEpoch epoch = world.status().epoch;
+  ASSERT_NE(epoch, MapEpoch());
+  world.seat().network.refused = {n2, n3};
+  EXPECT_EQ(world.call(in("carts", kit::get("a"))).receipt.epoch, epoch);
+  world.silence(n2);
+  world.silence(n3);
+  ASSERT_TRUE(world.pass_until([&] { return world.status().reachable.size() == 1; }));
+  for (const char* keyspace : {"carts", "bank"})
+    EXPECT_EQ(world.call(in(keyspace, kit::put("a", "1"))).receipt.epoch, epoch) << keyspace;
+}
+
 // A request that was sent before the link broke may have arrived. So a write is unknown, but a
 // read, which has no effect, is not done.
 TEST(Forwarding, ABrokenLinkLeavesWritesUnknownAndReadsNotDone) {
