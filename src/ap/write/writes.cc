@@ -170,7 +170,9 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
   auto slot = TRY(core_.records.load(turn, request.key));
   // A change of a state that is not known would pass for the whole state.
   const bool needs_state = core_.placement.keyspace().merge != topology::Merge::lww;
-  if (slot.is_damaged() && needs_state && !(request.verb == Verb::del && core_.is_beyond_repair(slot))) {
+  // A delete with a context must keep the siblings that its client has not seen.
+  const bool deletes_all = request.verb == Verb::del && (!request.operands || request.operands->context.empty());
+  if (slot.is_damaged() && needs_state && !(deletes_all && core_.is_beyond_repair(slot))) {
     turn.reply(core_.refuse_damaged(request.id));
     return {};
   }

@@ -101,6 +101,25 @@ TEST(ApUnreadable, ASetOrCounterTakesOnlyADelete) {
   }
 }
 
+TEST(ApUnreadable, ADeleteWithAContextKeepsTheSiblingsThatItHasNotSeen) {
+  Cluster c(Merge::siblings);
+  c.must(1, put("k", "seen"), Level::all);
+  Request remove = del("k");
+  remove.operands.ensure().context = c.must(1, get("k"), Level::all).collection->context;
+  c.must(2, put("k", "precious"), Level::all);
+  c.reject({1, 2, 3});
+  c.expect_errors();
+  EXPECT_EQ(c.call(NodeId(1), at_level(remove, Level::all))->outcome, Outcome::not_done);
+  c.correct_the_decoder();
+  c.must(1, remove, Level::all);
+  EXPECT_EQ(c.values(2), std::vector<std::string>{"precious"});
+
+  c.reject({1, 2, 3});
+  c.expect_errors();
+  c.must(1, del("k"), Level::all);
+  EXPECT_FALSE(c.must(2, get("k"), Level::all).found);
+}
+
 TEST(ApUnreadable, TheOnlyCopyOfAWriteWaitsOnAnOwnerOrAFallback) {
   for (const std::uint32_t node : {1U, 4U}) {
     Cluster c(Merge::set, 4);
