@@ -121,9 +121,13 @@ void SimClient::answer(NodeId node, std::uint64_t life, Response response) {
   pump();
 }
 
-// If no node runs, does nothing: the caller asks again while operations wait for a map.
+// Asks the nodes in turn, as the real client does: a removed one keeps its last map for ever. If no
+// node runs, does nothing: the caller asks again while operations wait for a map.
 void SimClient::fetch_map() {
-  for (auto& [id, node] : nodes_) {
+  for (std::size_t tried = 0; tried < nodes_.size(); ++tried) {
+    const auto following = nodes_.upper_bound(map_source_);
+    const auto& [id, node] = following != nodes_.end() ? *following : *nodes_.begin();
+    map_source_ = id;
     if (!node->is_up() || (options_.pinned != NodeId() && id != options_.pinned)) continue;
     node->executor().post([this, id = id] {
       nodes_.at(id)->node().catalog([this](Result<topology::Catalog> catalog) {

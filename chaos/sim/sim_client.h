@@ -56,6 +56,7 @@ class SimClient {
   caller::Caller caller_;
   std::map<NodeId, Link> links_;
   std::map<RequestId, Done> done_;
+  NodeId map_source_;  // the node that was last asked for the map
   std::uint64_t next_id_ = 1;
   std::uint64_t timer_ = 0;
 };
