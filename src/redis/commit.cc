@@ -62,7 +62,8 @@ Compare unchanged(const Item& item, const Snapshot& snapshot, std::span<const Jo
     if (const auto watched = job.watched.find(item.key); watched != job.watched.end())
       since = std::max({since, next(read_at), next(watched->second.read_at)});
   }
-  return {item.key, {.kind = Condition::Kind::absent, .version = since.value(), .value = {}}};
+  const Bytes counts_compaction = since != Revision() ? "1" : "";  // see cp/apply/absence.h
+  return {item.key, {.kind = Condition::Kind::absent, .version = since.value(), .value = counts_compaction}};
 }
 
 }  // namespace

@@ -68,9 +68,8 @@ Result<void> decide_absences(std::span<Request> writes, const Core& core, Turn& 
       if (!is_absent_since(compare)) continue;
       const Revision since(std::exchange(compare.condition.version, 0));
       const auto stored = TRY(read_value(core.space, compare.key, turn));
-      // Compaction erases tombstones. Revision 1 is exempt: earlier releases send it for every key
-      // without a record, and would retry for ever. This one sends it only for an empty partition.
-      const Revision floor = since > Revision(1) ? core.applier.applied().compacted : Revision();
+      const bool counts_compaction = !std::exchange(compare.condition.value, {}).empty();
+      const Revision floor = counts_compaction ? core.applier.applied().compacted : Revision();
       const Revision changed = stored ? stored->modify_revision : floor;
       if (!knows_unapplied(core) || written.contains(compare.key) || changed >= since) compare.condition = never_true();
     }

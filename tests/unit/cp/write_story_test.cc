@@ -41,10 +41,10 @@ TEST(CpWrites, PutGetCasDelWithReceipts) {
 
 TEST(CpWrites, AKeyIsNotAbsentSinceACompactedRevision) {
   Group group;
-  const auto is_absent_since = [&](std::uint64_t revision) {
+  const auto is_absent_since = [&](std::uint64_t revision, const Bytes& value = "1") {
     Request txn = kit::get("k");
     txn.verb = Verb::txn;
-    txn.operands = Operands{.compares = {{"k", {.kind = Condition::Kind::absent, .version = revision, .value = {}}}},
+    txn.operands = Operands{.compares = {{"k", {.kind = Condition::Kind::absent, .version = revision, .value = value}}},
                             .then_steps = {{.verb = Verb::put, .key = "result"}}};
     return group.write(txn).results->succeeded;
   };
@@ -56,10 +56,10 @@ TEST(CpWrites, AKeyIsNotAbsentSinceACompactedRevision) {
   ASSERT_EQ(group.write(compact).code, Code::ok);
   group.write(put("other", "2"));  // the next entry erases the tombstone
   ASSERT_EQ(group.write(kit::get("k")).version.modify_revision, Revision());
-  EXPECT_FALSE(is_absent_since(2));
+  EXPECT_FALSE(is_absent_since(1));
   EXPECT_FALSE(is_absent_since(3));
   EXPECT_TRUE(is_absent_since(4));
-  EXPECT_TRUE(is_absent_since(1));  // as earlier releases ask
+  EXPECT_TRUE(is_absent_since(1, ""));  // as earlier releases ask
 }
 
 TEST(CpWrites, ARoundOfManyIsOneEntryAndOneAppliedRecord) {

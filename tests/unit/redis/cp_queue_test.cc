@@ -175,6 +175,7 @@ TEST(RedisDuringAnUpgrade, TheLeaderChecksAWatchedKeyFromTheLastRead) {
   EXPECT_EQ(since(), 10U);  // WATCH read at 8, and EXEC at 9
   EXPECT_THAT(port.ask(id, "watch a\nmulti\nttl a\nset b 1\nexec"), testing::EndsWith("*2 :-2 +OK"));
   EXPECT_EQ(since(), 11U);  // WATCH read at 10
+  EXPECT_FALSE(port.requests.back().operands->compares.front().condition.value.empty());
 }
 
 TEST(RedisDuringAnUpgrade, SendsOnlyWhatEarlierReleasesKnow) {
