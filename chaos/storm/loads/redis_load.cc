@@ -185,7 +185,7 @@ void RedisLoad::watch_across_compaction() {
   });
 }
 
-void RedisLoad::compact_past(const std::string& key, std::function<void()> then) {
+void RedisLoad::compact_past(const std::string& key, const std::function<void()>& then) {
   caller::Operation operation{.keyspace = keyspace().name, .key = Bytes(key), .deadline = redis_timeout};
   client_.submit(operation, [=, this](const caller::Completion& read) {
     caller::Operation compact{.keyspace = operation.keyspace, .verb = Verb::compact, .deadline = redis_timeout};

@@ -37,7 +37,7 @@ class RedisLoad {
   std::string new_tag();
   void race_with_watch();
   void watch_across_compaction();
-  void compact_past(const std::string& key, std::function<void()> then);
+  void compact_past(const std::string& key, const std::function<void()>& then);
   Rng& random() { return cluster_.world().random(); }
   Time now() { return cluster_.world().now(); }
 

@@ -117,6 +117,7 @@ TEST(ApUnreadable, ADeleteWithAContextKeepsTheSiblingsThatItHasNotSeen) {
   c.reject({1, 2, 3});
   c.expect_errors();
   c.must(1, del("k"), Level::all);
+  c.correct_the_decoder();
   EXPECT_FALSE(c.must(2, get("k"), Level::all).found);
 }
 
