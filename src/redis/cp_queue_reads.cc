@@ -26,7 +26,7 @@ bool is_too_long(const Group& group, Duration taken) {
 
 bool has_rows(const Item& item) { return !decode_value(item.value).is_packed; }
 
-// Returns one such key of each partition.
+// Returns, for each partition, one watched key that has not even a tombstone.
 std::map<PartitionId, Bytes> watched_without_record(const Group& group) {
   std::map<PartitionId, Bytes> keys;
   for (const auto& [key, item] : group.snapshot.items()) {

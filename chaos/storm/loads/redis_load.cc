@@ -170,7 +170,7 @@ void RedisLoad::watch_across_compaction() {
   if (port == nullptr) return;
   const std::string tag = new_tag();
   const redis::SessionId session = port->open();
-  // Each of them reads the watched key in another way.
+  // The queued command decides by which path EXEC reads the watched key.
   constexpr std::array commands = {"INCR", "GET", "TTL"};
   const auto exec = [=, this, command = commands.at(random().below(commands.size()))] {
     port->send(session, fmt::format("MULTI\n{} {}result\nEXEC", command, tag), [=, this](const Lines& reply) {
