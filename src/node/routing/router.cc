@@ -307,11 +307,10 @@ void Router::on_reply(Response response, bool last) {
   if (response.receipt.served_by == NodeId())
     response.receipt.served_by = open->forwarded_to != NodeId() ? open->forwarded_to : options_.self;
   if (open->forwarded_to == NodeId()) response.receipt.teaching = open->teaching;
+  name_map(response.receipt);
   if (map_.catalog()) {
-    const bool says_nothing = response.receipt.epoch == MapEpoch();
-    if (says_nothing) response.receipt.epoch = map_.catalog()->epoch;
-    // Otherwise the receipt has the age that the serving node has reported.
-    if (says_nothing || open->forwarded_to == NodeId()) response.receipt.map_age = map_.age();
+    // A forwarded reply keeps the age that the serving node has reported.
+    if (open->forwarded_to == NodeId()) response.receipt.map_age = map_.age();
     if (topology::has_regions(*map_.catalog()))
       response.receipt.region = topology::region_of(*map_.catalog(), response.receipt.served_by);
   }
