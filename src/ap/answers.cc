@@ -3,6 +3,13 @@
 #include "ap/storage/states.h"
 
 namespace rift::ap {
+namespace {
+
+// Whether this is the delete of a state that its coordinator could not read. An empty state alone
+// does not prove that: its coordinator may never have had the record.
+bool deletes_unread(const causal::Envelope& copy) { return copy.is_state && copy.horizon == copy.stamp.hlc; }
+
+}  // namespace
 
 void Answers::answer(NodeId to, bool wait_for_disk, const wire::ApMessage& message, Turn& turn) {
   Bytes bytes = wire::encode_message(message);
@@ -24,6 +31,10 @@ std::optional<wire::StoreResult> Answers::obstacle(const wire::Store& store, con
     }
     ++core_.counters.beyond_drift;
   }
+  // Such a delete names no entry, so a merge would keep all of a readable state.
+  const bool has_entries = slot.held && slot.held->kind == causal::Kind::value;
+  if (deletes_unread(store.envelope) && has_entries && !includes(slot.held, store.envelope.stamp))
+    return wire::StoreResult::refused;
   const bool takes_space = store.envelope.kind == causal::Kind::value;
   const bool is_pressed = takes_space && turn.pressure() != env::Pressure::none;
   if (is_pressed || !core_.has_room_for(slot, store.envelope, turn)) return wire::StoreResult::refused;
@@ -57,11 +68,8 @@ Result<bool> Answers::on_store(const wire::Store& store, Turn& turn) {
     acks_wait_ = acks_wait_ || !core_.synced(store.key);
     return false;
   }
-  if (overwrites) {
-    const bool deletes = store.envelope.is_state && core_.is_beyond_repair(slot) &&
-                         TRY(wire::decode_state(store.envelope.payload)).entries.empty();
-    TRY(core_.clear_for_write(turn, slot, deletes ? Core::OldEntries::discard : Core::OldEntries::keep));
-  }
+  const auto old_entries = deletes_unread(store.envelope) ? Core::OldEntries::discard : Core::OldEntries::keep;
+  if (overwrites) TRY(core_.clear_for_write(turn, slot, old_entries));
   const bool stored = TRY(core_.take(turn, store.key, slot, store.envelope));
   if (stored) {
     ++core_.counters.copies_stored;

@@ -39,7 +39,9 @@ Result<bool> Core::take(Turn& turn, ByteView key, Slot& slot, const causal::Enve
     return false;
   }
   if (!envelope.is_state || slot.held) return merge(turn, key, slot, envelope);
-  return merge(turn, key, slot, TRY(without_purged(envelope, horizon.settled(), placement.keyspace().merge)));
+  causal::Envelope first = TRY(without_purged(envelope, horizon.settled(), placement.keyspace().merge));
+  first.horizon = {};  // a stored state has its horizon in the payload
+  return merge(turn, key, slot, first);
 }
 
 Result<bool> Core::merge_state(Turn& turn, ByteView key, Slot& slot, const causal::Envelope& envelope) {

@@ -225,8 +225,7 @@ Result<void> ApReplica::submit_write(const Request& request, Turn& turn) {
     return {};
   }
   if (core_.placement.keyspace().atomic) return queries_.submit(request, turn);
-  const bool has_context = request.operands && !request.operands->context.empty();
-  const bool removes = request.verb == Verb::remove || (request.verb == Verb::del && !has_context);
+  const bool removes = request.verb == Verb::remove || (request.verb == Verb::del && !has_context(request));
   const bool gathers = removes && policy != topology::Merge::lww;
   return gathers ? reads_.gather(request, turn) : writes_.submit(request, causal::Stamp(), turn);
 }

@@ -60,7 +60,7 @@ std::optional<Response> refuse_for_policy(const Request& request, const Core& co
   const std::string& name = core.placement.keyspace().name;
   if (!has_verb(policy, request.verb)) return refuse_verb(request, policy, name);
   if (!request.operands) return std::nullopt;
-  if (!request.operands->context.empty() && policy != Merge::siblings)
+  if (has_context(request) && policy != Merge::siblings)
     return refuse(request.id, Code::unsupported,
                   name + " does not keep siblings, so it does not accept a causal context", "omit the context");
   if (request.operands->ttl > Duration::zero() && policy != Merge::lww)
@@ -71,6 +71,7 @@ std::optional<Response> refuse_for_policy(const Request& request, const Core& co
 
 Result<Update> Update::prepare(const Core& core, const Request& request, const Slot& slot) {
   Update update(core);
+  update.deletes_damage_ = slot.is_damaged();  // Writes refuses every other write to such a slot
   const Merge policy = core.placement.keyspace().merge;
   if (slot.held) update.state_ = TRY(wire::decode_state(slot.held->payload));
   // An absent counter has nothing to retire, and was never purged.
@@ -87,7 +88,7 @@ Result<Update> Update::prepare(const Core& core, const Request& request, const S
 // The context may name values that have not arrived here. The merged vector removes them when they
 // do.
 Result<void> Update::replace_siblings(const Request& request) {
-  if (request.operands && !request.operands->context.empty()) {
+  if (has_context(request)) {
     const ContextOwner owner{.partition = core_->options.partition, .key = request.key};
     causal::State context = TRY(open_context(request.operands->context, owner));
     // A horizon that nobody has proved would remove writes that are still to come.

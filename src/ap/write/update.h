@@ -7,6 +7,8 @@
 
 namespace rift::ap {
 
+inline bool has_context(const Request& request) { return request.operands && !request.operands->context.empty(); }
+
 // Refuses a verb, or an operand, that the keyspace's merge policy does not have.
 std::optional<Response> refuse_for_policy(const Request& request, const Core& core);
 
@@ -19,6 +21,8 @@ class Update {
   causal::Hlc above() const { return causal::newest_of(state_); }
   // The counter has this request id already. The write changes nothing, but still meets its level.
   bool is_repeated() const { return is_repeated_; }
+  // The write deletes a state that this replica cannot read.
+  bool deletes_damage() const { return deletes_damage_; }
   // Adds the write. `stamp` is as the stamper has issued it; the envelope has the key's life in it.
   causal::Envelope apply(causal::Stamp stamp);
   Bytes answer() const;  // a counter's value after apply()
@@ -36,6 +40,7 @@ class Update {
   std::vector<Bytes> added_;
   std::int64_t delta_ = 0;
   bool is_repeated_ = false;
+  bool deletes_damage_ = false;
 };
 
 }  // namespace rift::ap

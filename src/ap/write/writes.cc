@@ -171,7 +171,7 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
   // A change of a state that is not known would pass for the whole state.
   const bool needs_state = core_.placement.keyspace().merge != topology::Merge::lww;
   // A delete with a context must keep the siblings that its client has not seen.
-  const bool deletes_all = request.verb == Verb::del && (!request.operands || request.operands->context.empty());
+  const bool deletes_all = request.verb == Verb::del && !has_context(request);
   if (slot.is_damaged() && needs_state && !(deletes_all && core_.is_beyond_repair(slot))) {
     turn.reply(core_.refuse_damaged(request.id));
     return {};
@@ -236,6 +236,8 @@ Result<void> Writes::begin(const Request& request, Slot slot, causal::Hlc above,
                   .value = update ? update->answer() : Bytes(),
                   .is_repeated = update && update->is_repeated(),
                   .losses = core_.losses};
+  // This delete cannot name the entries that it removes, so its copies claim all older writes.
+  if (update && update->deletes_damage()) envelope.horizon = envelope.stamp.hlc;
   send_copies(call_id, pending, envelope, issued, turn);
   turn.note({request.id, core_.self(), "timestamped the write and sent it to the replicas"});
   // Hint unreachable owners at once. A coordinator that is not an owner hints all of them.

@@ -101,6 +101,32 @@ TEST(ApUnreadable, ASetOrCounterTakesOnlyADelete) {
   }
 }
 
+TEST(ApUnreadable, ADeleteCountsOnAnOwnerThatHasNotHeardFromAllOthers) {
+  Cluster c(Merge::counter);
+  c.must(1, increment(5), Level::all);
+  c.reject({1, 2, 3});
+  c.split(nodes_of({2}), nodes_of({3}));
+  c.call(NodeId(1), get("k"));
+  ASSERT_TRUE(c.run_until([&] { return c.total("unreadable_last_copies") == 1; }));
+  c.must(1, del("k"), Level::all);
+  c.heal_and_see();
+  c.correct_the_decoder();
+  EXPECT_EQ(c.must(2, get("k"), Level::all).value, Bytes("0"));
+}
+
+TEST(ApUnreadable, ADeleteDoesNotCountOnAnOwnerThatCanReadItsRecordAgain) {
+  Cluster c(Merge::set);
+  c.must(1, to_set(Verb::add, {"milk"}), Level::all);
+  c.reject({1, 2, 3});
+  c.expect_errors();
+  kit::accept_records(c.at(2).store());
+  EXPECT_EQ(c.call(NodeId(1), at_level(del("k"), Level::all))->outcome, Outcome::unknown);
+  c.run_for(purge_time);
+  c.must(1, del("k"), Level::all);
+  c.correct_the_decoder();
+  EXPECT_TRUE(c.values(2, Level::all).empty());
+}
+
 TEST(ApUnreadable, ADeleteWithAContextKeepsTheSiblingsThatItHasNotSeen) {
   Cluster c(Merge::siblings);
   c.must(1, put("k", "seen"), Level::all);
@@ -119,6 +145,36 @@ TEST(ApUnreadable, ADeleteWithAContextKeepsTheSiblingsThatItHasNotSeen) {
   c.must(1, del("k"), Level::all);
   c.correct_the_decoder();
   EXPECT_FALSE(c.must(2, get("k"), Level::all).found);
+}
+
+// n3 has never had the record, so each of these changes leaves it a state without entries.
+TEST(ApUnreadable, AChangeThroughAnOwnerWithoutTheRecordIsNoDelete) {
+  for (const Merge merge : {Merge::set, Merge::siblings, Merge::counter}) {
+    SCOPED_TRACE(static_cast<int>(merge));
+    Cluster c(merge);
+    Request precious = to_set(Verb::add, {"milk"});
+    Request change = to_set(Verb::remove, {"tea"});
+    if (merge == Merge::counter) precious = change = increment(5);
+    c.split(nodes_of({1, 2}), nodes_of({3}));
+    if (merge == Merge::siblings) {
+      c.must(1, put("k", "tea"), Level::majority);
+      change = del("k");
+      change.operands.ensure().context = c.must(1, get("k")).collection->context;
+      precious = put("k", "milk");
+    }
+    c.must(1, precious, Level::majority);
+    c.reject({1, 2});
+    c.heal_and_see();
+    ASSERT_TRUE(c.run_until([&] { return c.total("unreadable_last_copies") == 2; }));
+    c.must(3, change, Level::one);
+    ASSERT_TRUE(c.run_until([&] { return c.total("unreadable") == 0; }));
+    c.correct_the_decoder();
+    if (merge == Merge::counter) {
+      EXPECT_EQ(c.must(3, get("k"), Level::all).value, Bytes("10"));
+    } else {
+      EXPECT_EQ(c.values(3), std::vector<std::string>{"milk"});
+    }
+  }
 }
 
 TEST(ApUnreadable, TheOnlyCopyOfAWriteWaitsOnAnOwnerOrAFallback) {
