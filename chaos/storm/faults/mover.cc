@@ -273,6 +273,8 @@ std::string Mover::unfinished() {
       if (replica.role != ReplicaRole::owner)
         return fmt::format("{} is {} on {}: {}", replica.name, to_string(replica.role), to_string(id),
                            replica.last_change);
+      if (replica.counters.at("unreadable") > 0)
+        return fmt::format("{} still has an unreadable record on {}", replica.name, to_string(id));
       if (replica.counters.at("tombstones") > 0)
         return fmt::format("{} still has tombstones on {}; {} members block the purge", replica.name, to_string(id),
                            replica.holdups.size());
