@@ -63,6 +63,8 @@ class SimDisk final : public env::Engine {
   // The disk refused the node's latest batch, and the node still holds it: its log in memory is
   // ahead of this disk.
   bool has_refused() const { return has_refused_; }
+  // The record as the worst power loss would leave it.
+  std::optional<Bytes> durable(env::Table table, ByteView key) const { return durable_.get(table, key); }
 
   Result<std::optional<Bytes>> get(env::Table table, ByteView key) override;
   Result<std::vector<env::KeyValue>> scan(env::Table table, const env::Range& range, std::size_t keys_max,

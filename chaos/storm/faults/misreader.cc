@@ -44,7 +44,8 @@ bool Misreader::garbles(env::Table table, ByteView key, const Bytes& value, sim:
          random_.chance(misread_share);
 }
 
-// In ap, an owner with an older version would be taken for a sound copy.
+// In ap, an owner with an older version would be taken for a sound copy (docs/design/ap-repair.md).
+// So every owner must have the record, and must keep it through a power loss.
 void Misreader::reject_a_record(const std::string& name) {
   const auto keyspace = cluster_.keyspace(name);
   if (!is_on_ || !keyspace) return;
@@ -57,7 +58,10 @@ void Misreader::reject_a_record(const std::string& name) {
           .disk()
           .scan(table, wire::partition_range(partition.id), limits::scan_page_keys_max, limits::scan_page_bytes_max));
   std::erase_if(rows, [&](const env::KeyValue& row) {
-    const auto differs = [&](NodeId id) { return MUST(cluster_.node(id).disk().reread(table, row.key)) != row.value; };
+    const auto differs = [&](NodeId id) {
+      sim::SimDisk& disk = cluster_.node(id).disk();
+      return MUST(disk.reread(table, row.key)) != row.value || disk.durable(table, row.key) != row.value;
+    };
     return !is_users_record(table, row.key) || rejected_.contains(row.key) ||
            (keyspace->mode == Mode::ap && std::ranges::any_of(holders, differs));
   });
