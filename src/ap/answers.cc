@@ -7,7 +7,7 @@ namespace {
 
 // Whether this is the delete of a state that its coordinator could not read. An empty state alone
 // does not prove that: its coordinator may never have had the record.
-bool deletes_unread(const causal::Envelope& copy) { return copy.is_state && copy.horizon == copy.stamp.hlc; }
+bool deletes_damage(const causal::Envelope& copy) { return copy.is_state && copy.horizon == copy.stamp.hlc; }
 
 }  // namespace
 
@@ -31,9 +31,9 @@ std::optional<wire::StoreResult> Answers::obstacle(const wire::Store& store, con
     }
     ++core_.counters.beyond_drift;
   }
-  // Such a delete names no entry, so a merge would keep all of a readable state.
+  // The delete of a damaged state names no entry, so a merge would keep all that this copy reads.
   const bool has_entries = slot.held && slot.held->kind == causal::Kind::value;
-  if (deletes_unread(store.envelope) && has_entries && !includes(slot.held, store.envelope.stamp))
+  if (deletes_damage(store.envelope) && has_entries && !includes(slot.held, store.envelope.stamp))
     return wire::StoreResult::refused;
   const bool takes_space = store.envelope.kind == causal::Kind::value;
   const bool is_pressed = takes_space && turn.pressure() != env::Pressure::none;
@@ -68,7 +68,7 @@ Result<bool> Answers::on_store(const wire::Store& store, Turn& turn) {
     acks_wait_ = acks_wait_ || !core_.synced(store.key);
     return false;
   }
-  const auto old_entries = deletes_unread(store.envelope) ? Core::OldEntries::discard : Core::OldEntries::keep;
+  const auto old_entries = deletes_damage(store.envelope) ? Core::OldEntries::discard : Core::OldEntries::keep;
   if (overwrites) TRY(core_.clear_for_write(turn, slot, old_entries));
   const bool stored = TRY(core_.take(turn, store.key, slot, store.envelope));
   if (stored) {
