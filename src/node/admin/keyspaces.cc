@@ -17,7 +17,7 @@ namespace {
 constexpr Duration news_budget = std::chrono::seconds(4);
 constexpr Duration hearing_poll_interval = std::chrono::milliseconds(10);
 constexpr std::size_t drops_remembered_max = 32;
-// A member that hangs delays the answer to a create or alter by no more than this. The answer to a
+// Another member that hangs delays the answer to a change by no more than this. The answer to a
 // drop waits as long as news_budget allows.
 constexpr Duration hearing_patience = std::chrono::milliseconds(500);
 
@@ -154,20 +154,23 @@ void Node::drop_keyspace(std::string name, Done<topology::Catalog> done) {
 }
 
 // Delays the answer until every member in reach has heard of the change, or until time is up. The
-// administrator may ask any of them next, and that node should know of the change.
+// administrator may ask any of them next, and that node should know of the change. This node's own
+// disk gets all of news_budget, so that a survey finds the new map even if every disk is slow.
 Node::Done<topology::Catalog> Node::once_heard(Done<topology::Catalog> done) {
   const Time last = loop_.now().steady + news_budget;  // the administrator does not wait longer
   return [this, last, done = std::move(done)](Result<topology::Catalog> changed) {
     if (!changed) return done(std::move(changed));
     await_hearers(std::make_shared<const topology::Catalog>(std::move(*changed)), done,
-                  std::min(loop_.now().steady + hearing_patience, last));
+                  std::min(loop_.now().steady + hearing_patience, last), last);
   };
 }
 
-void Node::await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time deadline) {
-  if (map_.reachable_without(*map).empty() || loop_.now().steady >= deadline) return done(*map);
-  loop_.call_at(loop_.now().steady + hearing_poll_interval,
-                [this, map = std::move(map), done = std::move(done), deadline] { await_hearers(map, done, deadline); });
+void Node::await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time peers_until,
+                         Time self_until) {
+  const std::set<NodeId> unaware = map_.reachable_without(*map);
+  const Time now = loop_.now().steady;
+  if (unaware.empty() || now >= (unaware.contains(options_.self) ? self_until : peers_until)) return done(*map);
+  loop_.call_at(now + hearing_poll_interval, [=, this] { await_hearers(map, done, peers_until, self_until); });
 }
 
 // The members that may still acknowledge writes of the dropped keyspace. In a cp keyspace they can

@@ -25,7 +25,7 @@ void Node::alter_keyspace(topology::KeyspaceAlteration spec, Done<topology::Cata
 void Node::change_members(topology::MemberChange change, Done<topology::Catalog> done) {
   change_catalog([change = std::move(change)](
                      const topology::Catalog& catalog) { return topology::change_members(catalog, change); },
-                 std::move(done));
+                 once_heard(std::move(done)));
 }
 
 // Stores the identity and the map in one batch, durable before the answer. From then on this node

@@ -108,6 +108,33 @@ TEST(CatalogChange, IsDoneWhenAllInReachKnowOfIt) {
   }
 }
 
+// A command looks for the newest map in the members' statuses, which name only durable maps.
+TEST(CatalogChange, OfMembersIsDoneWhenAStatusShowsIt) {
+  Cluster world(4);
+  for (const auto kind : {topology::MemberChange::Kind::remove, topology::MemberChange::Kind::forget}) {
+    world.pass(std::chrono::seconds(5));
+    bool is_done = false;
+    world.node(2).change_members({.kind = kind, .member = {}, .node = n4, .instead_of = {}}, [&](auto map) {
+      is_done = true;
+      for (const std::uint32_t n : {1U, 2U, 3U}) EXPECT_GE(world.status(n).epoch, map.value().epoch) << n;
+    });
+    ASSERT_TRUE(world.pass_until([&] { return is_done; }));
+  }
+}
+
+TEST(CatalogChange, WaitsLongerForTheOwnDiskThanForAnother) {
+  for (const bool is_own : {false, true}) {
+    Cluster world(3);
+    ASSERT_EQ(world.outcome(world.create("bank")), "ok");
+    const std::uint32_t follower = world.status(1).replicas.front().leader.value() % 3 + 1;
+    world.seat(follower).hold_disk = true;
+    const Told created = world.create("carts", is_own ? follower : follower % 3 + 1);
+    world.pass(std::chrono::seconds(3));
+    EXPECT_EQ(created->has_value(), !is_own);
+    EXPECT_EQ(world.outcome(created), "ok");
+  }
+}
+
 // The map asks for five copies, but n1, n2 and n3 are still the only voters. Two of them could go
 // on serving the keyspace after the drop.
 TEST(CatalogChange, ADropWaitsForTheVotersThatAGroupHadBefore) {
