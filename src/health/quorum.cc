@@ -150,7 +150,8 @@ Nodes reliable_among(const Survey& survey, const Group& group, Nodes replicas) {
 
 bool is_changing_voters(const Group& group) { return group.leader != NodeId() && !group.settled; }
 
-std::vector<Obstacle> obstacles_to_stop(const Survey& survey, NodeId node) {
+std::vector<Obstacle> obstacles_to_stop(Survey survey, NodeId node) {
+  add_catch_ups_after_stop(survey, node);
   std::vector<Obstacle> obstacles;
   for (const Group& group : survey.groups) {
     if (!is_in_replica_set(survey, group, node)) continue;

@@ -25,8 +25,8 @@ struct Obstacle {
   bool is_lasting = false;  // waiting cannot help
 };
 
-// Empty if the node may stop.
-std::vector<Obstacle> obstacles_to_stop(const Survey& survey, NodeId node);
+// Empty if the node may stop. Copies the survey, to add the catch-ups that the stop would start.
+std::vector<Obstacle> obstacles_to_stop(Survey survey, NodeId node);
 // The partitions in which the node itself has not caught up. Leaves out cp groups with too few
 // available voters for a leader, so that a node can pass while another one is down.
 std::vector<Obstacle> obstacles_to_count(const Survey& survey, NodeId node);

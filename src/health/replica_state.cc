@@ -28,7 +28,6 @@ bool follows_leader(const Group& group, NodeId node) {
 }
 
 bool lacks_entries(const Group& group, NodeId node) {
-  if (!follows_leader(group, node)) return false;
   const auto lag = lag_of(group, node);
   return !lag || !is_small(*lag) || counter(group.replicas.at(node), "lags") > 0;
 }
@@ -128,9 +127,20 @@ void find_catch_ups(Survey& survey) {
   for (std::size_t position = 0; position < survey.groups.size(); ++position) {
     const Group& group = survey.groups[position];
     for (const auto& [node, replica] : group.replicas) {
-      const bool lags =
-          group.mode == Mode::cp ? lacks_entries(group, node) : !hints_for(survey, group, node).holders.empty();
+      const bool lags = group.mode == Mode::cp ? follows_leader(group, node) && lacks_entries(group, node)
+                                               : !hints_for(survey, group, node).holders.empty();
       if ((lags || holds(group.flapping, node)) && replica.role != ReplicaRole::stopped)
+        survey.catch_ups.try_emplace(node, position);
+    }
+  }
+}
+
+void add_catch_ups_after_stop(Survey& survey, NodeId leader) {
+  for (std::size_t position = 0; position < survey.groups.size(); ++position) {
+    const Group& group = survey.groups[position];
+    if (group.leader != leader) continue;
+    for (const auto& [node, replica] : group.replicas) {
+      if (node != leader && group.peers.contains(node) && !is_damaged(replica.role) && lacks_entries(group, node))
         survey.catch_ups.try_emplace(node, position);
     }
   }

@@ -27,6 +27,9 @@ bool is_available(ReplicaState state);
 // Sets Survey::catch_ups. A node that catches up in one partition counts in none, because the
 // requests of the others queue behind that transfer.
 void find_catch_ups(Survey& survey);
+// Adds those that begin when `leader` stops: a node that lags because its link to `leader` is cut
+// or jammed gets the entries from the next leader.
+void add_catch_ups_after_stop(Survey& survey, NodeId leader);
 
 ReplicaState state_of(const Survey& survey, const Group& group, NodeId node);
 // The state with its figures, as in "is catching up in bank/0: 42.0 MB and 35 s behind".

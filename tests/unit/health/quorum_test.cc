@@ -80,6 +80,24 @@ TEST(SafeToStop, CountsANodeThatCatchesUpInNoPartition) {
   EXPECT_EQ(obstacles_to_stop(cluster.survey(), n2).size(), 2U);
 }
 
+// A link may be so jammed that it looks cut. The next leader's transfer will jam another one.
+TEST(SafeToStop, CountsNoNodeThatMustCatchUpFromTheNextLeader) {
+  for (const bool lags : {false, true}) {
+    Reported cluster(Mode::cp, {n1, n2, n3, n4, n5});
+    cluster.map.keyspaces["carts"] = Reported(Mode::ap).keyspace();
+    cluster.map.keyspaces["carts"].name = "carts";
+    cluster.map.keyspaces["carts"].partitions.front().id = PartitionId(3);
+    for (const NodeId node : {n1, n2, n3})
+      cluster.status(node).replicas.emplace_back(Reported(Mode::ap).replica(node)).partition = PartitionId(3);
+    cluster.cut(n1, n3);
+    cluster.replica(n3).leader = NodeId();
+    if (lags) cluster.lag(n3, Lag{.time = 4s, .bytes = 1'600'000});
+    EXPECT_EQ(why_not_stop(cluster, n1), lags ? "n3 is catching up in bank/0: 1.6 MB and 4 s behind" : "");
+    cluster.replica(n3).role = ReplicaRole::stopped;
+    EXPECT_EQ(why_not_stop(cluster, n1), "");
+  }
+}
+
 TEST(SafeToStop, NeedsAQuorumBeforeAndAfterAMove) {
   Reported cluster(Mode::cp, {n1, n2, n3, n4});
   cluster.keyspace().partitions.front().owners = {n1, n2, n4};
