@@ -106,6 +106,10 @@ Result<void> Cluster::create_keyspace(const topology::KeyspaceSpec& spec) {
   });
   if (!wait([&] { return outcome->has_value(); }, start_timeout))
     return fail(Code::timeout, "the keyspace was not created in time");
+  // A leader drops its answer to a restarted node that it has not dialled again yet.
+  if (!**outcome && !took_no_effect((**outcome).error().code)) {
+    if (const auto map = catalog(); map && map->find(spec.name) != nullptr) **outcome = *map;
+  }
   if (!**outcome) return tl::unexpected<Error>((**outcome).error());
   const topology::Keyspace keyspace = *(**outcome)->find(spec.name);
   const auto everywhere = [&] {

@@ -88,14 +88,11 @@ class RollingRun {
   // Each must work if all nodes have it. MixedVersions objects to a map that some cannot read.
   void try_new_features() {
     const std::string name = fmt::format("sets{}", world().events());
-    const bool is_created =
-        cluster_
-            .create_keyspace(
-                {.name = name, .mode = Mode::ap, .copies = 3, .partitions = 1, .merge = topology::Merge::set})
-            .has_value();
-    note(is_created ? "feature_allowed" : "feature_refused");
-    if (!is_created && versions_.have_all(wire::Feature::merges))
-      result_.failures.emplace_back("a merge policy was refused, although all nodes have them");
+    const auto created = cluster_.create_keyspace(
+        {.name = name, .mode = Mode::ap, .copies = 3, .partitions = 1, .merge = topology::Merge::set});
+    note(created ? "feature_allowed" : "feature_refused");
+    if (!created && versions_.have_all(wire::Feature::merges))
+      result_.failures.push_back("a merge policy was refused, although all nodes have them: " + created.error().detail);
     caller::Operation put = probe_of(LastingFaults::cp_keyspace, Verb::put, "long-lived");
     put.operands.ensure().ttl = 400 * 24h;
     if (unserved_of({put}).empty() != versions_.have_all(wire::Feature::bulk))
