@@ -190,8 +190,8 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Catalog> answer);
   void retry_change(std::shared_ptr<CatalogAttempt> attempt, Error error);
   Done<topology::Catalog> once_heard(Done<topology::Catalog> done);
-  void await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time peers_until,
-                     Time self_until);
+  void await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time all_until,
+                     Time any_until);
   std::vector<std::vector<NodeId>> possible_voters(const topology::Keyspace& keyspace,
                                                    const topology::Partition& partition) const;
   static std::size_t unaware_max(const std::vector<std::vector<NodeId>>& groups);

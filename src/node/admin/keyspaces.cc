@@ -17,7 +17,7 @@ namespace {
 constexpr Duration news_budget = std::chrono::seconds(4);
 constexpr Duration hearing_poll_interval = std::chrono::milliseconds(10);
 constexpr std::size_t drops_remembered_max = 32;
-// Another member that hangs delays the answer to a change by no more than this. The answer to a
+// A member that hangs delays the answer to a change by no more than this. The answer to a
 // drop waits as long as news_budget allows.
 constexpr Duration hearing_patience = std::chrono::milliseconds(500);
 
@@ -154,8 +154,8 @@ void Node::drop_keyspace(std::string name, Done<topology::Catalog> done) {
 }
 
 // Delays the answer until every member in reach has heard of the change, or until time is up. The
-// administrator may ask any of them next, and that node should know of the change. This node's own
-// disk gets all of news_budget, so that a survey finds the new map even if every disk is slow.
+// administrator may ask any of them next, and that node should know of the change. While no member
+// has stored the map, no survey finds it. So that wait may take all of news_budget.
 Node::Done<topology::Catalog> Node::once_heard(Done<topology::Catalog> done) {
   const Time last = loop_.now().steady + news_budget;  // the administrator does not wait longer
   return [this, last, done = std::move(done)](Result<topology::Catalog> changed) {
@@ -165,12 +165,15 @@ Node::Done<topology::Catalog> Node::once_heard(Done<topology::Catalog> done) {
   };
 }
 
-void Node::await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time peers_until,
-                         Time self_until) {
-  const std::set<NodeId> unaware = map_.reachable_without(*map);
+void Node::await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time all_until,
+                         Time any_until) {
+  const bool is_stored = std::ranges::any_of(map->members, [&](const auto& member) {
+    return member.second.state != topology::MemberState::lost && !map_.lacks(member.first, *map);
+  });
   const Time now = loop_.now().steady;
-  if (unaware.empty() || now >= (unaware.contains(options_.self) ? self_until : peers_until)) return done(*map);
-  loop_.call_at(now + hearing_poll_interval, [=, this] { await_hearers(map, done, peers_until, self_until); });
+  if (map_.reachable_without(*map).empty() || now >= (is_stored ? all_until : any_until)) return done(*map);
+  loop_.call_at(now + hearing_poll_interval, [this, map = std::move(map), done = std::move(done), all_until,
+                                              any_until] { await_hearers(map, done, all_until, any_until); });
 }
 
 // The members that may still acknowledge writes of the dropped keyspace. In a cp keyspace they can

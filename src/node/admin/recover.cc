@@ -78,7 +78,7 @@ void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> d
 void Node::write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
   change_catalog(
       [loss = std::move(loss)](const topology::Catalog& catalog) { return topology::accept_loss(catalog, loss); },
-      std::move(done));
+      once_heard(std::move(done)));
 }
 
 // Recovers `_system` before the map says so: write_loss() raises Partition::refounded afterwards.

@@ -122,15 +122,21 @@ TEST(CatalogChange, OfMembersIsDoneWhenAStatusShowsIt) {
   }
 }
 
-TEST(CatalogChange, WaitsLongerForTheOwnDiskThanForAnother) {
-  for (const bool is_own : {false, true}) {
+TEST(CatalogChange, WaitsLongerOnlyWhileNoMemberHasStoredTheMap) {
+  for (const bool are_all_slow : {false, true}) {
     Cluster world(3);
     ASSERT_EQ(world.outcome(world.create("bank")), "ok");
-    const std::uint32_t follower = world.status(1).replicas.front().leader.value() % 3 + 1;
-    world.seat(follower).hold_disk = true;
-    const Told created = world.create("carts", is_own ? follower : follower % 3 + 1);
+    const std::uint32_t leader = world.status(1).replicas.front().leader.value();
+    for (const std::uint32_t n : {1U, 2U, 3U}) world.seat(n).hold_disk = true;
+    const Told created = world.create("carts", leader);
+    ASSERT_TRUE(world.pass_until([&] {
+      if (world.map(leader).find("carts") != nullptr) return true;
+      for (const std::uint32_t n : {1U, 2U, 3U}) world.seat(n).store.finish_sync();
+      return false;
+    }));
+    world.seat(leader % 3 + 1).hold_disk = are_all_slow;
     world.pass(std::chrono::seconds(3));
-    EXPECT_EQ(created->has_value(), !is_own);
+    EXPECT_EQ(created->has_value(), !are_all_slow);
     EXPECT_EQ(world.outcome(created), "ok");
   }
 }
