@@ -79,6 +79,13 @@ std::string describe_progress(const Survey& survey, const Group& group, NodeId n
          (group.mode == Mode::cp ? describe_lag(group, node) : describe_hints(hints_for(survey, group, node)));
 }
 
+std::string describe_catch_up(const Survey& survey, const Group& group, NodeId node) {
+  if (group.mode == Mode::ap || follows_leader(group, node) || survey.are_connected(node, group.leader))
+    return describe_progress(survey, group, node);
+  return fmt::format("lags in {} and is cut off from its leader {} (`rift members transfer` moves the leader)",
+                     group.name, to_string(group.leader));
+}
+
 std::string describe_role(const Survey& survey, const Group& group, NodeId node) {
   const auto found = group.replicas.find(node);
   if (found == group.replicas.end()) return "has no replica yet";
@@ -140,7 +147,7 @@ void add_catch_ups_after_stop(Survey& survey, NodeId leader) {
     const Group& group = survey.groups[position];
     if (group.leader != leader) continue;
     for (const auto& [node, replica] : group.replicas) {
-      if (node != leader && group.peers.contains(node) && !is_damaged(replica.role) && lacks_entries(group, node))
+      if (group.peers.contains(node) && replica.role != ReplicaRole::stopped && lacks_entries(group, node))
         survey.catch_ups.try_emplace(node, position);
     }
   }
@@ -168,7 +175,7 @@ std::string describe_state(const Survey& survey, const Group& group, NodeId node
     case ReplicaState::caught_up:
       return "has caught up";
     case ReplicaState::behind:
-      return describe_progress(survey, survey.groups[survey.catch_ups.at(node)], node);
+      return describe_catch_up(survey, survey.groups[survey.catch_ups.at(node)], node);
     case ReplicaState::no_leader:
       return group.leader == NodeId() ? "has no leader" : "does not follow the leader " + to_string(group.leader);
     case ReplicaState::outdated:

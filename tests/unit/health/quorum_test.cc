@@ -92,9 +92,13 @@ TEST(SafeToStop, CountsNoNodeThatMustCatchUpFromTheNextLeader) {
     cluster.cut(n1, n3);
     cluster.replica(n3).leader = NodeId();
     if (lags) cluster.lag(n3, Lag{.time = 4s, .bytes = 1'600'000});
-    EXPECT_EQ(why_not_stop(cluster, n1), lags ? "n3 is catching up in bank/0: 1.6 MB and 4 s behind" : "");
-    cluster.replica(n3).role = ReplicaRole::stopped;
-    EXPECT_EQ(why_not_stop(cluster, n1), "");
+    for (const ReplicaRole role : {ReplicaRole::pre_candidate, ReplicaRole::repair, ReplicaRole::stopped}) {
+      cluster.replica(n3).role = role;
+      EXPECT_EQ(why_not_stop(cluster, n1),
+                lags && role != ReplicaRole::stopped
+                    ? "n3 lags in bank/0 and is cut off from its leader n1 (`rift members transfer` moves the leader)"
+                    : "");
+    }
   }
 }
 
