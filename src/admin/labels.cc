@@ -16,11 +16,11 @@ Result<void> check_knows_regions(const NodeStatus& status) {
 
 Result<topology::Catalog> label_members(const Members& members, const std::vector<NodeId>& nodes,
                                         const std::string& region) {
-  topology::Catalog map = TRY(members.catalog());
+  const Survey survey = TRY(members.survey());
+  topology::Catalog map = survey.catalog;
   // A mistake in the last name must not leave the command half done.
   for (const NodeId node : nodes) TRY(topology::label_member(map, node, region));
   if (!topology::names_regions(map)) {
-    const Survey survey = TRY(members.survey());
     for (const auto& [node, reply] : survey.nodes) {
       if (reply) TRY(check_knows_regions(reply->status));
     }

@@ -136,6 +136,9 @@ def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
 
         rift("members remove n1")
         assert "n1" not in rift("members list")
+        rift("keyspace create later --mode cp")
+        assert "later" in rift("keyspace ls")
+        rift("keyspace drop later --yes")
         rift("put --ks bank k v --via a")
         rift("cluster kill n5")
         assert "rift cluster restart n5" in rift.refused("get --ks bank k --via far --deadline 1s", status=5)

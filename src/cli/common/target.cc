@@ -24,10 +24,17 @@ namespace rift::cli {
 namespace {
 
 constexpr auto reach_limit = std::chrono::seconds(2);
+constexpr auto endpoint_call_limit = std::chrono::milliseconds(1500);
 // With --via no other node may be asked. A node that still refuses after an election timeout will
 // not change its answer soon, so waiting longer is useless. The help of --deadline names this time.
 constexpr auto pinned_patience = std::chrono::milliseconds(1500);
 static_assert(pinned_patience > limits::election_timeout_max);
+
+// A removed node still answers, but its cluster map never changes again.
+bool is_unready(const std::string& endpoint) {
+  const auto reply = AdminClient(endpoint, endpoint_call_limit).status();
+  return reply && !reply->status.ready;
+}
 
 // Ignores --via.
 Result<std::vector<std::string>> all_endpoints(const Target& target) {
@@ -212,17 +219,23 @@ Result<std::string> admin_endpoint(const Target& target) {
   const auto endpoints = TRY(endpoints_of(target));
   if (!target.via.empty()) return endpoints.front();
   std::string cause;
+  std::optional<std::string> first_unready;
   for (const std::string& endpoint : endpoints) {
     // The last one delays no other, so its call has time for a handshake with a distant node.
-    AdminClient admin(endpoint, std::chrono::milliseconds(endpoint == endpoints.back() ? 1500 : 50));
+    AdminClient admin(endpoint, endpoint == endpoints.back() ? endpoint_call_limit : std::chrono::milliseconds(50));
     const auto reached = admin.wait_until_reachable(reach_limit);
-    if (reached) return endpoint;
+    if (reached) {
+      if (endpoints.size() == 1 || !is_unready(endpoint)) return endpoint;
+      first_unready = first_unready.value_or(endpoint);
+      continue;
+    }
     // The credentials cannot be read.
     if (reached.error().code == Code::invalid) return tl::unexpected(reached.error());
     // Only a call tells why the connection has failed.
     if (const auto asked = admin.identity(); !asked && asked.error().code == Code::unreachable)
       cause = fmt::format("; {}: {}", endpoint, asked.error().detail);
   }
+  if (first_unready) return *first_unready;
   return rift::fail(Code::unreachable, fmt::format("no endpoint responds ({} tried){}", endpoints.size(), cause));
 }
 

@@ -52,7 +52,7 @@ Result<std::unique_ptr<Client>> connect(const Target& target, Format format);
 // take on a slow line, unless the user has set --deadline.
 Duration deadline_for(const Target& target, std::size_t bytes);
 // The node that receives administrative requests: that of --via, which may be down, or the first
-// that answers.
+// that is ready, or else the first that answers.
 Result<std::string> admin_endpoint(const Target& target);
 
 }  // namespace rift::cli
