@@ -28,7 +28,7 @@ def local_cluster(nodes: int = 3, program: Path = RIFT, **variables: str) -> Ite
 @pytest.fixture(scope="session")
 def closed(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     """Three closed nodes with `bank` (cp, Redis database 0) and `carts` (ap, 1), for all tests."""
-    with running(tmp_path_factory.mktemp("closed"), is_closed=True, redis_listen="127.0.0.1:0", slow_after="200ms") as cluster:
+    with running(tmp_path_factory.mktemp("closed"), is_closed=True, redis_listen="127.0.0.1:0", slow_after="1ms") as cluster:
         cluster.rift("keyspace create bank --mode cp --redis-db 0")
         cluster.rift("keyspace create carts --mode ap --partitions 2 --redis-db 1")
         cluster.await_health()

@@ -294,12 +294,13 @@ def test_a_renewal_keeps_the_hosts_and_a_second_authority(tmp_path: Path) -> Non
         assert rift.call(*f"openssl verify -x509_strict -CAfile new/ca.crt {name} n1-tls/tls.crt".split()).returncode == 0
 
 
-def test_open_calls_of_a_stranger_keep_no_message(closed: Cluster) -> None:
+def test_open_calls_of_a_stranger_keep_no_message(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def resident_mib() -> int:
         return int(closed.rift.json("top")["nodes"][0]["resident_bytes"]) >> 20
 
-    before, name = resident_mib(), bytes([0x0A, 0x80, 0x80, 0x80, 0x02]) + b"x" * (4 << 20)
-    with channel_of(closed, closed.nodes[0].port()) as channel:
+    monkeypatch.setenv("MALLOC_CONF", "dirty_decay_ms:0")  # or freed pages stay resident for 30 s
+    with running(tmp_path, 1, is_closed=True) as closed, channel_of(closed, closed.nodes[0].port()) as channel:
+        before, name = resident_mib(), bytes([0x0A, 0x80, 0x80, 0x80, 0x02]) + b"x" * (4 << 20)
         watches = []
         for _ in range(60):
             watches.append(channel.unary_stream("/grpc.health.v1.Health/Watch")(name))

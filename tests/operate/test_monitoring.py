@@ -97,7 +97,18 @@ def test_a_traceparent_comes_back_with_the_span_of_the_node(closed: Cluster) -> 
         assert [answered(wrong) for wrong in (PARENT.upper(), PARENT + "x", PARENT.replace(TRACE, "0" * 32))] == [""] * 3
 
 
-def test_a_paused_node_shows_in_the_log_in_top_and_in_doctor(closed: Cluster) -> None:
+def test_a_slow_request_is_logged_with_its_trace(closed: Cluster) -> None:
+    node = closed.nodes[0]
+
+    def is_logged() -> bool:
+        closed.rift.setting(TRACEPARENT=PARENT)(f"put --ks carts slow {'x' * 100_000} -c all --via {node.address}")
+        return bool(re.search(f"slow_request.*verb=put mode=ap level=all.*{TRACE}", node.log.read_text()))
+
+    # A node logs one slow request a second, and an earlier one may have taken that turn.
+    eventually(is_logged, "it is logged", period=0.5)
+
+
+def test_a_paused_node_shows_in_top_and_in_doctor(closed: Cluster) -> None:
     paused = closed.nodes[2].process
     assert paused is not None
     assert [node["state"] for node in closed.rift.json("top")["nodes"]] == ["ready"] * 3
@@ -115,13 +126,6 @@ def test_a_paused_node_shows_in_the_log_in_top_and_in_doctor(closed: Cluster) ->
         paused.send_signal(signal.SIGSTOP)
         # Wait until all its threads have stopped.
         os.waitid(os.P_PID, paused.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
-        closed.rift.setting(TRACEPARENT=PARENT).attempt(
-            f"put --ks carts slow 1 -c all --via {closed.nodes[0].address} --deadline 1s"
-        )
-        eventually(
-            lambda: re.search(f"slow_request.*verb=put mode=ap level=all.*{TRACE}", closed.nodes[0].log.read_text()),
-            "it is logged",
-        )
         assert re.search(r"problem +ports +n3 is unreachable.*\n +try ", closed.rift.refused("doctor"))
         lines = closed.rift("top").splitlines()
         assert lines[3].split() == ["n3", "down"] and max(map(len, lines)) < 80

@@ -2,16 +2,13 @@
 
 #include <gmock/gmock.h>
 
+#include "tests/kit/kept_log.h"
 #include "tests/unit/health/reported.h"
 
 namespace rift::health {
 namespace {
 
-struct KeptLog : Log {
-  KeptLog() : Log(LogLevel::info) {}
-  void write(LogLevel, std::string_view event, std::string_view) override { events.emplace_back(event); }
-  std::vector<std::string> events;
-};
+using kit::KeptLog;
 
 TEST(HealthLog, TellsOfAFaultThatLastsOnceAMinute) {
   Reported sound(Mode::cp);
