@@ -1,4 +1,4 @@
-// Node: creates and drops keyspaces. The answer waits until the members have heard of the change.
+// Node: creates and drops keyspaces, and delays the answer to a map change until members have it.
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -17,8 +17,8 @@ namespace {
 constexpr Duration news_budget = std::chrono::seconds(4);
 constexpr Duration hearing_poll_interval = std::chrono::milliseconds(10);
 constexpr std::size_t drops_remembered_max = 32;
-// A member that hangs delays the answer to a change by no more than this. The answer to a
-// drop waits as long as news_budget allows.
+// A member that hangs delays an answer by no more than this, if another one has stored the map.
+// The answer to a drop waits as long as news_budget allows.
 constexpr Duration hearing_patience = std::chrono::milliseconds(500);
 
 }  // namespace
