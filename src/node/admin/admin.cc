@@ -7,6 +7,7 @@
 #include "base/node_list.h"
 #include "kv/health_limits.h"
 #include "kv/map_age.h"
+#include "node/admin/hearing.h"
 #include "node/map/replica_factory.h"
 #include "node/node.h"
 #include "topology/regions.h"
@@ -295,6 +296,29 @@ void Node::retry_change(std::shared_ptr<CatalogAttempt> attempt, Error error) {
     return;
   }
   loop_.call_at(again, [this, attempt = std::move(attempt)] { try_change(attempt); });
+}
+
+// Delays the answer until every member in reach has heard of the change, or until time is up. The
+// administrator may ask any of them next, and that node should know of the change. While no member
+// has stored the map, no survey finds it. So that wait may take all of news_budget.
+Node::Done<topology::Catalog> Node::once_heard(Done<topology::Catalog> done) {
+  const Time last = loop_.now().steady + news_budget;  // the administrator does not wait longer
+  return [this, last, done = std::move(done)](Result<topology::Catalog> changed) {
+    if (!changed) return done(std::move(changed));
+    await_hearers(std::make_shared<const topology::Catalog>(std::move(*changed)), done,
+                  std::min(loop_.now().steady + hearing_patience, last), last);
+  };
+}
+
+void Node::await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time all_until,
+                         Time any_until) {
+  const bool is_stored = std::ranges::any_of(map->members, [&](const auto& member) {
+    return member.second.state != topology::MemberState::lost && !map_.lacks(member.first, *map);
+  });
+  const Time now = loop_.now().steady;
+  if (map_.reachable_without(*map).empty() || now >= (is_stored ? all_until : any_until)) return done(*map);
+  loop_.call_at(now + hearing_poll_interval, [this, map = std::move(map), done = std::move(done), all_until,
+                                              any_until] { await_hearers(map, done, all_until, any_until); });
 }
 
 }  // namespace rift::node

@@ -1,4 +1,4 @@
-// Node: creates and drops keyspaces, and delays the answer to a map change until members have it.
+// Node: creates and drops keyspaces.
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -7,19 +7,13 @@
 
 #include "base/limits.h"
 #include "base/node_list.h"
+#include "node/admin/hearing.h"
 #include "node/node.h"
 
 namespace rift::node {
 namespace {
 
-// How long after a call its answer may still wait for the members to hear of the change. Must be
-// shorter than the deadline of AdminClient (client/admin.h).
-constexpr Duration news_budget = std::chrono::seconds(4);
-constexpr Duration hearing_poll_interval = std::chrono::milliseconds(10);
 constexpr std::size_t drops_remembered_max = 32;
-// A member that hangs delays an answer by no more than this, if another one has stored the map.
-// The answer to a drop waits as long as news_budget allows.
-constexpr Duration hearing_patience = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -151,29 +145,6 @@ void Node::drop_keyspace(std::string name, Done<topology::Catalog> done) {
     again->deadline = dropped->deadline;
     await_drop_heard(again);
   });
-}
-
-// Delays the answer until every member in reach has heard of the change, or until time is up. The
-// administrator may ask any of them next, and that node should know of the change. While no member
-// has stored the map, no survey finds it. So that wait may take all of news_budget.
-Node::Done<topology::Catalog> Node::once_heard(Done<topology::Catalog> done) {
-  const Time last = loop_.now().steady + news_budget;  // the administrator does not wait longer
-  return [this, last, done = std::move(done)](Result<topology::Catalog> changed) {
-    if (!changed) return done(std::move(changed));
-    await_hearers(std::make_shared<const topology::Catalog>(std::move(*changed)), done,
-                  std::min(loop_.now().steady + hearing_patience, last), last);
-  };
-}
-
-void Node::await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time all_until,
-                         Time any_until) {
-  const bool is_stored = std::ranges::any_of(map->members, [&](const auto& member) {
-    return member.second.state != topology::MemberState::lost && !map_.lacks(member.first, *map);
-  });
-  const Time now = loop_.now().steady;
-  if (map_.reachable_without(*map).empty() || now >= (is_stored ? all_until : any_until)) return done(*map);
-  loop_.call_at(now + hearing_poll_interval, [this, map = std::move(map), done = std::move(done), all_until,
-                                              any_until] { await_hearers(map, done, all_until, any_until); });
 }
 
 // The members that may still acknowledge writes of the dropped keyspace. In a cp keyspace they can
