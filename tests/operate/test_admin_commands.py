@@ -8,7 +8,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from clusters import Cluster, cluster_up, eventually, running
+from clusters import RIFT, Cluster, Node, Shell, cluster_up, eventually, running
 
 
 def test_replication_factor_is_an_alias_of_copies(closed: Cluster, tmp_path: Path) -> None:
@@ -121,6 +121,18 @@ def test_a_real_cluster_gets_no_advice_for_a_local_one(tmp_path: Path) -> None:
             assert not re.search("rift (cluster|net)", cluster.rift.refused(command, 5)), command
 
 
+def test_if_no_endpoint_is_ready_the_first_one_says_why(tmp_path: Path) -> None:
+    nodes = [Node(tmp_path, number) for number in (1, 2)]
+    try:
+        for node in nodes:
+            node.start(RIFT)
+        rift = Shell(tmp_path, RIFT_ENDPOINTS=",".join(node.address for node in nodes))
+        eventually(lambda: "rift cluster init" in rift.attempt("keyspace ls").stderr, "a node names the way out")
+    finally:
+        for node in nodes:
+            node.stop(kill=True)
+
+
 def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
     with cluster_up("--regions a=2,b=2,far=1 --round-trip 2ms") as cluster:
         rift = cluster.rift
@@ -136,6 +148,7 @@ def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
 
         rift("members remove n1")
         assert "n1" not in rift("members list")
+        assert re.match("NOT DONE .*n1 is not a member", rift.refused("members label n3 n1 --region a"), re.DOTALL)
         rift("keyspace create later --mode cp")
         assert "later" in rift("keyspace ls")
         rift("keyspace drop later --yes")

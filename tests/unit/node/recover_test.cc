@@ -17,7 +17,10 @@ class Loss : public Members {
   Result<topology::Catalog> recover(topology::AcceptedLoss loss, std::uint32_t n = 1) {
     loss.epoch = catalog(n).epoch;
     const auto told = std::make_shared<std::optional<Result<topology::Catalog>>>();
-    world.node(n).recover(loss, [told](Result<topology::Catalog> result) { *told = std::move(result); });
+    world.node(n).recover(loss, [this, told, n](Result<topology::Catalog> result) {
+      EXPECT_TRUE(!result || world.status(n).epoch >= result->epoch) << "the next survey would miss the new map";
+      *told = std::move(result);
+    });
     if (!world.pass_until([&] { return told->has_value(); })) return fail(Code::timeout, "no answer");
     return **told;
   }
