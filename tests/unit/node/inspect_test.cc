@@ -20,6 +20,7 @@ struct Shelves : NodeWorld {
   }
   void fill(const std::string& keyspace, int keys, const std::string& value = "v") {
     std::vector<RequestId> ids;
+    ids.reserve(static_cast<std::size_t>(keys));
     for (int i = 0; i < keys; ++i) ids.push_back(submit(in(keyspace, kit::put(key(i), value))));
     for (const RequestId id : ids) {
       std::optional<Response> response;
