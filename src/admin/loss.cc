@@ -386,8 +386,8 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
   }
   plan.consequences = join_partitions(survey, plan.consequences);
   note_members_that_stay(survey, plan);
-  for (const auto& [node, reply] : survey.nodes) {
-    if (reply && reply->status.epoch == plan.loss.epoch)
+  for (const NodeId node : best_informed_first(survey)) {
+    if (const NodeStatus* status = survey.status(node); status != nullptr && status->epoch == plan.loss.epoch)
       plan.informed.push_back(survey.catalog.member(node)->client_address);
   }
   return plan;
@@ -418,7 +418,9 @@ Result<topology::Catalog> Members::recover(const LossPlan& plan, const Tell& tel
   for (const std::string& name : plan.without_owner) {
     const topology::Keyspace* keyspace = map->find(name);
     if (keyspace == nullptr) continue;
-    auto placed = alter({.name = name, .read = {}, .write = {}, .copies = keyspace->copies});
+    const auto seen = survey_since(*map);
+    const Members informed = seen ? best_informed(*seen) : *this;
+    auto placed = informed.alter({.name = name, .read = {}, .write = {}, .copies = keyspace->copies});
     if (placed) {
       map = std::move(placed);
     } else {

@@ -263,8 +263,8 @@ Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const T
       node, *changed, show ? show : [](const std::string&) {});
 }
 
-// `changed` is the map in which the node is leaving, or lost.
-Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const {
+// `changed` is the map in which the node is leaving, or lost. Returns the last survey.
+Result<Survey> Members::wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const {
   const Time began = steady_now();
   Patience patience(limit_, began);
   std::optional<Departure> last;
@@ -277,7 +277,7 @@ Result<void> Members::wait_until_free(NodeId node, const topology::Catalog& chan
             to_string(node) +
                 " stays a member: its replicas were moving to other nodes, but another command aborted the moves");
       last = departure_of(*seen, node);
-      if (last->groups.empty()) return {};
+      if (last->groups.empty()) return seen;
       patience.observe(*seen, last->groups, steady_now());
       show(last->progress);
     }
@@ -316,13 +316,8 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
 
 Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology::Catalog& changed,
                                                     const Tell& show) const {
-  TRY(wait_until_free(node, changed, show));
   // The others ignore the node once they have forgotten it, so it could not tell the outcome.
-  std::vector<std::string> staying;
-  for (const auto& [id, member] : changed.members) {
-    if (member.state == topology::MemberState::active) staying.push_back(member.client_address);
-  }
-  const Members rest(staying);
+  const Members rest = best_informed(TRY(wait_until_free(node, changed, show)));
   auto forgotten = rest.change({.kind = MemberChange::Kind::forget, .member = {}, .node = node, .instead_of = {}});
   if (forgotten) return forgotten;
   if (auto map = rest.catalog(); is_forgotten(map, node)) return map;

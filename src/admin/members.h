@@ -45,6 +45,10 @@ enum class OnLoss { refuse, accept };
 
 class KeptConnections;
 
+// All members: first those with the newest map, and among them those that reach the most peers. A
+// member that is cut off cannot change the map, and may refuse a change because its own map is old.
+std::vector<NodeId> best_informed_first(const Survey& survey);
+
 class Members {
  public:
   // Receives a line for the user.
@@ -95,7 +99,9 @@ class Members {
   // Does not ask the nodes of `known`.
   Survey survey_of(topology::Catalog map, health::Reports known = {}) const;
   Survey with_newest_map(Survey seen) const;
-  Result<void> wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
+  // Sends changes to the active members of `seen`, in the order of best_informed_first().
+  static Members best_informed(const Survey& seen);
+  Result<Survey> wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
   Result<topology::Catalog> forget_when_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
   Result<IdentityReply> identity_of(const std::string& address) const;
   Result<topology::Catalog> admit(const topology::MemberChange& request, const std::string& address) const;

@@ -1,10 +1,12 @@
 // The part of Members that collects the status of all members.
+#include <algorithm>
 #include <future>
 #include <thread>
 
 #include "admin/kept_connections.h"
 #include "admin/members.h"
 #include "health/fresh_survey.h"
+#include "topology/owners.h"
 
 namespace rift::admin {
 namespace {
@@ -19,6 +21,24 @@ health::Reports silent_in(const Survey& survey) {
 }
 
 }  // namespace
+
+std::vector<NodeId> best_informed_first(const Survey& survey) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, member] : survey.catalog.members) nodes.push_back(node);
+  std::ranges::stable_sort(nodes, std::greater(), [&](NodeId node) {
+    const NodeStatus* status = survey.status(node);
+    return status == nullptr ? std::pair<MapEpoch, std::size_t>() : std::pair(status->epoch, status->reachable.size());
+  });
+  return nodes;
+}
+
+Members Members::best_informed(const Survey& seen) {
+  std::vector<std::string> addresses;
+  for (const NodeId node : best_informed_first(seen)) {
+    if (topology::is_active(seen.catalog, node)) addresses.push_back(seen.catalog.member(node)->client_address);
+  }
+  return Members(std::move(addresses));
+}
 
 Result<Survey> Members::survey() const { return with_newest_map(survey_of(TRY(catalog()))); }
 

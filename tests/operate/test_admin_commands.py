@@ -159,6 +159,19 @@ def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
         rift(f"members add {cluster.by_name['n1']['listen']}")  # it left in order
 
 
+def test_a_member_that_is_cut_off_blocks_no_removal_or_recovery() -> None:
+    with cluster_up("--nodes 5") as cluster:
+        rift = cluster.rift
+        cluster.lead("_system", "n3")
+        rift("net cut n1 / n2,n3,n4,n5")
+        eventually(lambda: len(rift.json("status")["nodes"][0]["reaches"]) == 1, "n1 notices the cut")
+        rift("cluster kill n5")
+        rift("members recover --lost n5 --accept-loss")
+        assert "n5" not in rift("members list")
+        rift("members remove n4 --via n3")
+        assert "n4" not in rift("members list")
+
+
 def test_a_node_that_was_lost_while_it_left_cannot_return_with_its_data() -> None:
     with cluster_up("--nodes 4") as cluster:
         rift = cluster.rift
