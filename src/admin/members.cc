@@ -269,7 +269,7 @@ Result<Survey> Members::wait_until_free(NodeId node, const topology::Catalog& ch
   Patience patience(limit_, began);
   std::optional<Departure> last;
   while (true) {
-    const auto seen = survey_since(changed);
+    auto seen = survey_since(changed);
     if (seen) {
       if (topology::is_active(seen->catalog, node))
         return rift::fail(
