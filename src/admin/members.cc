@@ -316,7 +316,7 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
 
 Result<topology::Catalog> Members::forget_when_free(NodeId node, const topology::Catalog& changed,
                                                     const Tell& show) const {
-  // The others ignore the node once they have forgotten it, so it could not tell the outcome.
+  // Ask only members that stay. They ignore a forgotten node, so it could not tell the outcome.
   const Members rest = best_informed(TRY(wait_until_free(node, changed, show)));
   auto forgotten = rest.change({.kind = MemberChange::Kind::forget, .member = {}, .node = node, .instead_of = {}});
   if (forgotten) return forgotten;

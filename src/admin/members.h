@@ -37,6 +37,7 @@ struct LossPlan {
   // They need new owners.
   std::set<std::string> without_owner{};
   // The addresses of the members that have the map of the plan. Other nodes would refuse it.
+  // The order is that of best_informed_first().
   std::vector<std::string> informed{};
 };
 

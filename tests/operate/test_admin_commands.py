@@ -121,7 +121,7 @@ def test_a_real_cluster_gets_no_advice_for_a_local_one(tmp_path: Path) -> None:
             assert not re.search("rift (cluster|net)", cluster.rift.refused(command, 5)), command
 
 
-def test_if_no_endpoint_is_ready_the_first_one_says_why(tmp_path: Path) -> None:
+def test_if_no_endpoint_is_ready_one_of_them_says_why(tmp_path: Path) -> None:
     nodes = [Node(tmp_path, number) for number in (1, 2)]
     try:
         for node in nodes:
@@ -159,7 +159,7 @@ def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
         rift(f"members add {cluster.by_name['n1']['listen']}")  # it left in order
 
 
-def test_a_member_that_is_cut_off_blocks_no_removal_or_recovery() -> None:
+def test_a_recovery_and_the_end_of_a_removal_avoid_a_member_that_is_cut_off() -> None:
     with cluster_up("--nodes 5") as cluster:
         rift = cluster.rift
         cluster.lead("_system", "n3")
