@@ -52,28 +52,31 @@ std::string proof_of(const std::vector<experiment::InjectedFault>& injected) {
     }
     for (const check::FaultProof& proof : one.effect.proofs) others[proof.what] += proof.count;
   }
-  std::string text;
-  if (connections > 0 || bytes > 0)
-    text = fmt::format("blocked {} connections and {}", grouped(connections), size_text(bytes));
+  std::vector<std::string> blocked;
+  if (connections > 0) blocked.push_back(counted(connections, "connection"));
+  if (bytes > 0) blocked.push_back(size_text(bytes));
+  std::string text = blocked.empty() ? "" : "blocked " + listed(blocked);
   for (const auto& [what, count] : others)
     text += fmt::format("{}{}: {}", text.empty() ? "" : "; ", what, grouped(count));
   return text;
 }
 
 std::string cost_of(const check::Row& row) {
+  // The run lacked a fault of its scenario, so its figures are not that scenario's.
+  if (row.verdict == Verdict::skipped) return "";
   const check::Measured& m = row.measured;
   std::vector<std::string> parts;
   const auto add = [&](std::uint64_t count, const char* what) {
-    if (count > 0) parts.push_back(fmt::format("{} {}", grouped(count), what));
+    if (count > 0) parts.push_back(counted(count, what));
   };
   if (m.majority.all.attempts > 0) parts.push_back(fmt::format("majority served {}", percent(m.majority.all.ratio())));
   if (m.minority.all.attempts > 0) parts.push_back(fmt::format("minority served {}", percent(m.minority.all.ratio())));
-  add(m.lost.lost.size(), "lost writes");
-  add(m.elements.lost.size(), "lost items");
-  add(m.staleness.stale, "stale reads");
-  add(m.objects.findings.size(), "non-linearizable objects");
+  add(m.lost.lost.size(), "lost write");
+  add(m.elements.lost.size(), "lost item");
+  add(m.staleness.stale, "stale read");
+  add(m.objects.findings.size(), "non-linearizable object");
   for (const check::Anomaly& anomaly : m.isolation.anomalies) parts.emplace_back(to_string(anomaly.kind));
-  add(row.sessions.broken(), "session violations");
+  add(row.sessions.broken(), "session violation");
   std::string text;
   for (const std::string& part : parts) text += (text.empty() ? "" : ", ") + part;
   return text;

@@ -36,7 +36,7 @@ struct Matrix {
 
 // What the faults of a run did, in a few words. Empty if there was no fault.
 std::string proof_of(const std::vector<experiment::InjectedFault>& injected);
-// What the fault cost the clients of one keyspace, in a few words.
+// What the fault cost the clients of one keyspace, in a few words. Empty if the row was skipped.
 std::string cost_of(const check::Row& row);
 
 std::string matrix_html(const Matrix& matrix);
