@@ -62,7 +62,7 @@ std::string proof_of(const std::vector<experiment::InjectedFault>& injected) {
 }
 
 std::string cost_of(const check::Row& row) {
-  // The run lacked a fault of its scenario, so its figures are not that scenario's.
+  // A skipped row did not run its whole scenario, so its figures would mislead.
   if (row.verdict == Verdict::skipped) return "";
   const check::Measured& m = row.measured;
   std::vector<std::string> parts;
