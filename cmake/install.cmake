@@ -28,6 +28,7 @@ install(DIRECTORY cluster/deploy DESTINATION "${CMAKE_INSTALL_DATADIR}/riftkv" C
 install(DIRECTORY proto/riftkv/v1 DESTINATION "${CMAKE_INSTALL_DATADIR}/riftkv/proto/riftkv" COMPONENT program)
 # The manual. A program that is installed has no other.
 install(DIRECTORY docs/ DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT program)
+install(FILES CHANGELOG.md DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT program)
 
 # The SDK.
 set(package_dir "${CMAKE_INSTALL_LIBDIR}/cmake/riftkv")

@@ -45,6 +45,14 @@ def test_all_packages_have_one_version_and_accept_programs_for_0_1(prefix: Path,
     assert f"riftkv {version}\n" in run("cmake", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={prefix}", ".", cwd=tmp_path)
 
 
+def test_the_manual_has_the_changelog_sections_that_the_upgrade_guide_names(prefix: Path) -> None:
+    manual = prefix / "share/doc/riftkv"
+    sections = re.findall(r'under\s"(.*?)"', (manual / "guides/upgrade.md").read_text())
+    assert "Data loss in 1.0.0" in sections
+    for section in sections:
+        assert f"### {section}\n" in (manual / "CHANGELOG.md").read_text()
+
+
 def test_the_headers_show_nothing_of_the_inside(prefix: Path) -> None:
     assert [folder.name for folder in (prefix / "include").iterdir()] == ["riftkv"]
     for header in (prefix / "include/riftkv").iterdir():
