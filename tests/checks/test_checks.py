@@ -127,7 +127,8 @@ def test_the_workflow_starts_every_nightly_group() -> None:
 def nightly(repository: Repository) -> Repository:
     repository.script("scripts/build", "[ ! -f build/broken ]")
     repository.script("scripts/test", 'echo "ran $1"; [ ! -f "build/$1" ] || . "build/$1"')
-    repository.run("mkdir -p build/release")
+    repository.run("mkdir -p build/release build/packages clients/python")
+    repository.write("clients/python/pyproject.toml", 'version = "2.0.0"\n')
     repository.script("build/release/rift", 'echo "ran $3"')
     repository.commit()
     return repository
@@ -167,6 +168,17 @@ def test_a_nightly_pass_counts_only_for_its_code_and_arguments(nightly: Reposito
     assert run_nightly(nightly, "seeds --status") == (1, [])
     nightly.commit()
     assert run_nightly(nightly, "seeds --resume") == (0, ["1..10000"])
+
+
+def test_nightly_tries_only_the_packages_of_this_version(nightly: Repository) -> None:
+    nightly.script("scripts/fresh_machine", 'echo "ran ${2##*/},$3"')
+    nightly.commit()
+    names = ["riftkv-{}-linux-x86_64.tar.gz", "riftkv-{}-py3-none-manylinux_2_36_x86_64.whl"]
+    for name in names:
+        for version in ("1.0.0", "2.0.0"):
+            nightly.write(f"build/packages/{name.format(version)}", "")
+    tried = [name.format("2.0.0") + ",trixie" for name in names]
+    assert run_nightly(nightly, "archive-on-trixie wheel-on-trixie") == (0, tried)
 
 
 def test_nightly_tests_nothing_after_a_failed_build_or_an_unknown_name(nightly: Repository) -> None:
