@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/outcome.h"
+#include "base/result.h"
 
 namespace rift::cluster {
 
