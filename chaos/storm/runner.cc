@@ -302,7 +302,7 @@ RunResult run_seed(const RunOptions& options) {
     extras.recreated.node_down(id);
     extras.leases.node_down(id);
   };
-  Storm storm(cluster, prober, {.extra = extra}, node_down);
+  Storm storm(cluster, prober, {.extra = extra, .loses_configurations = !extra && options.seed % 4 == 2}, node_down);
   run::Observer observer(world, cluster, {});
   observer.start();
   storm.start(start + options.storm);

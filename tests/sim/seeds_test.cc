@@ -121,6 +121,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
                             "lost_copies",
                             "lost_only_copy",
                             "lost_appends",
+                            "lost_configuration",
                             "slept_through_an_election",
                             "shape",
                             "slow_links",

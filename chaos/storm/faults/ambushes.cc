@@ -15,17 +15,33 @@ using std::chrono::milliseconds;
 constexpr Duration duel_length = milliseconds(1600);
 constexpr int key_tries_max = 64;
 
-bool grants_a_vote(const Bytes& bytes, PartitionId partition) {
+// Returns the Raft messages of one kind that a frame carries for a group.
+template <class Kind>
+std::vector<Kind> raft_messages_in(const Bytes& bytes, PartitionId partition) {
+  std::vector<Kind> found;
   const auto frame = wire::decode_frame(bytes);
-  if (!frame) return false;
-  return std::any_of(frame->parts.begin(), frame->parts.end(), [&](const wire::FramePart& part) {
-    if (part.partition != partition) return false;
+  if (!frame) return found;
+  for (const wire::FramePart& part : frame->parts) {
+    if (part.partition != partition) continue;
     const auto message = wire::decode<wire::CpMessage>(part.message);
-    if (!message) return false;
-    const auto* raft = std::get_if<raft::Message>(&*message);
-    const auto* reply = raft == nullptr ? nullptr : std::get_if<raft::VoteReply>(raft);
-    return reply != nullptr && reply->granted;
-  });
+    const auto* raft = message ? std::get_if<raft::Message>(&*message) : nullptr;
+    if (const auto* wanted = std::get_if<Kind>(raft)) found.push_back(*wanted);
+  }
+  return found;
+}
+
+bool grants_a_vote(const Bytes& frame, PartitionId partition) {
+  return std::ranges::any_of(raft_messages_in<raft::VoteReply>(frame, partition), &raft::VoteReply::granted);
+}
+
+// Returns the index of an uncommitted configuration that the frame carries, or 0.
+LogIndex new_configuration_in(const Bytes& frame, PartitionId partition) {
+  for (const raft::Append& append : raft_messages_in<raft::Append>(frame, partition)) {
+    for (const raft::Entry& entry : append.entries) {
+      if (entry.kind == raft::EntryKind::config && entry.index > append.commit) return entry.index;
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -240,6 +256,27 @@ bool Storm::lose_appends() {
     if (!is_over_) cut_outgoing(leader);
   });
   return true;
+}
+
+// A leader is cut off as one of its next configurations reaches the first follower, and that
+// follower often crashes. The others elect a leader that lacks the entry and overwrites it. The
+// configuration before it must then be in force again.
+void Storm::lose_a_configuration() {
+  const auto keyspace = cluster_.keyspace(options_.cp_keyspace);
+  if (!options_.loses_configurations || !keyspace || duel_) return;  // a duel watches the network
+  cluster_.network().watch([this, partition = keyspace->partitions.front().id, seen = LogIndex(), has_struck = false](
+                               NodeId leader, NodeId follower, const Bytes& frame) mutable {
+    if (has_struck || is_over_) return;
+    const LogIndex index = new_configuration_in(frame, partition);
+    if (index <= seen) return;
+    seen = index;
+    if (random().chance(0.5)) return;  // a change takes several configurations
+    has_struck = true;
+    note("lost_configuration");
+    cut_outgoing(leader);
+    heal_later(milliseconds(1100), milliseconds(1400));
+    if (random().chance(0.7)) lose_power_after(follower, Duration(0));
+  });
 }
 
 // A leader is paused, and hears nothing when it continues. It still believes that it leads, and it

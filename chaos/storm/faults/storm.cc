@@ -16,11 +16,16 @@ constexpr double extra_share = 0.25;  // of the later faults, if the storm has o
 
 void Storm::start(Time end) {
   end_ = end;
-  // Extras and duels need a healthy cluster, which is rare during the storm. So they come first, as
-  // soon as there are leaders.
+  // Extras and some ambushes need a healthy cluster, which is rare during the storm. So they come
+  // first, as soon as there are leaders.
   if (options_.extra && opens_the_storm(*options_.extra)) {
     cluster_.world().after(std::chrono::milliseconds(1000), [this] { open_with_extra(extra_tries); });
     cluster_.world().after(time_for_extra, [this] { next(); });
+  } else if (options_.loses_configurations) {
+    cluster_.world().after(std::chrono::milliseconds(1000), [this] {
+      if (!is_over_) shrink_and_grow();
+    });
+    cluster_.world().after(std::chrono::milliseconds(2200), [this] { next(); });
   } else if (options_.extra != Extra::transactions && random().chance(0.4)) {
     cluster_.world().after(std::chrono::milliseconds(1000), [this] {
       if (!is_over_) duel();

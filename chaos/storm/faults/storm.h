@@ -31,6 +31,7 @@ class Storm {
     std::string ap_keyspace = "carts";
     std::string reborn_keyspace = "reborn";  // exists only with Extra::rebirths
     std::optional<Extra> extra{};
+    bool loses_configurations = false;  // whether lose_a_configuration() strikes
   };
   // `down` is called for every node that goes down, and must tell the clients.
   Storm(sim::Cluster& cluster, Prober& prober, const Options& options, std::function<void(NodeId)> down)
@@ -138,6 +139,7 @@ class Storm {
   // ambushes.cc
   void on_frame_in_duel(NodeId from, NodeId to, const Bytes& frame);
   void end_duel();
+  void lose_a_configuration();
   void carry_token_from(NodeId ahead);
   std::optional<std::string> new_key_on(NodeId owner);  // a key that `owner` owns
   void cut_outgoing(NodeId id);

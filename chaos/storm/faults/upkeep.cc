@@ -26,6 +26,7 @@ std::vector<NodeId> Storm::members() {
 
 void Storm::change_membership() {
   if (is_membership_changing_ || has_mover(options_.extra)) return;
+  lose_a_configuration();
   if (!guest_) return add_guest();
   if (random().chance(0.5)) return replace_guest_disk();
   retire_guest();
@@ -53,6 +54,7 @@ void Storm::add_guest() {
 // held before.
 void Storm::shrink_and_grow() {
   if (is_membership_changing_ || guest_ || has_mover(options_.extra)) return;
+  lose_a_configuration();
   const auto copies = static_cast<std::uint32_t>(random().between(std::uint64_t{1}, std::uint64_t{initial_nodes_ - 1}));
   is_membership_changing_ = true;
   administrator_.set_copies(options_.cp_keyspace, copies, [this] {
