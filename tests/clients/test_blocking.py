@@ -265,7 +265,8 @@ print(cp.put_all((str(i), "") for i in range(100)))
     assert run(sys.executable, "-B", "-c", program, timeout=PATIENCE) == "100\n"
 
 
-def test_a_fork_finds_no_thread_of_an_idle_stream(nodes: ScriptedNodes) -> None:
+def test_a_fork_finds_no_thread_of_an_idle_stream(nodes: ScriptedNodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("GRPC_EXPERIMENTS", "-posix_event_engine_enable_polling")  # see "fork" in docs/guides/clients.md
     program = f"""
 import os, threading, riftkv
 riftkv._pipe.IDLE_FOR = riftkv._pipe.FORK_PATIENCE = riftkv._sender.BURST_TIME = 60
