@@ -6,6 +6,7 @@ import itertools
 import signal
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Callable, Iterator
@@ -121,14 +122,23 @@ def test_another_client_may_be_asked_to_resolve(nodes: ScriptedNodes, client: ri
         assert other.keyspace("cp").resolve(unknown.value) == 7
 
 
-def test_ctrl_c_ends_a_call_that_waits(nodes: ScriptedNodes, client: riftkv.Client, monkeypatch: pytest.MonkeyPatch) -> None:
+# A signal to another thread does not wake the main thread. Nor does one that comes just before it blocks.
+@pytest.mark.parametrize("receiver", [threading.main_thread, threading.current_thread], ids=["main", "another"])
+def test_ctrl_c_ends_a_call_that_waits(nodes: ScriptedNodes, client: riftkv.Client, monkeypatch: pytest.MonkeyPatch,
+                                       receiver: Callable[[], Any]) -> None:
+    def at(point: str, node: int, context: Any) -> None:
+        eventually(lambda: sys._current_frames()[threading.main_thread().ident].f_code.co_name == "result", "the call waits")
+        signal.pthread_kill(receiver().ident, signal.SIGUSR1)
+        stay_silent(context)
+        ended.set()
+
     monkeypatch.setattr(_caller, "ATTEMPT_TIMEOUT", PATIENCE)
-    ended, main = threading.Event(), threading.get_ident()
-    nodes.at = lambda _, node, context: (signal.pthread_kill(main, signal.SIGUSR1), stay_silent(context), ended.set())
+    ended, nodes.at, began = threading.Event(), at, time.monotonic()
     before = signal.signal(signal.SIGUSR1, signal.default_int_handler)
     try:
         with pytest.raises(KeyboardInterrupt):
             client.keyspace("ap").put("a", "")
+        assert time.monotonic() - began < PATIENCE / 2, "the handler ran only at the call's deadline"
     finally:
         signal.signal(signal.SIGUSR1, before)
     assert ended.wait(PATIENCE / 2)

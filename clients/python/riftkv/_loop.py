@@ -23,6 +23,7 @@ from riftkv._nodes import closing, tell
 T = TypeVar("T")
 CLOSE_PATIENCE = 1.0  # for open calls to get their outcome
 CLOSE_POLL = 0.005
+SIGNAL_POLL = 0.2
 WATCH_PERIOD = 0.5  # less than a copy has until it is due
 
 
@@ -53,7 +54,9 @@ class _Job:
             self._running.release()
 
     def result(self) -> Any:
-        self._running.acquire()
+        # A signal does not end the wait if it came just before, or to another thread.
+        while not self._running.acquire(timeout=SIGNAL_POLL):
+            pass
         if isinstance(self.raised, StopIteration):
             return self.raised.value
         if self.raised is not None:
