@@ -79,7 +79,7 @@ function(rift_module name)
   endif()
   if(MODULE_COLD AND RIFT_JOIN)  # the debug preset has one level for both
     target_precompile_headers(rift_${name} REUSE_FROM rift_cold_pch)
-  elseif(sources AND NOT (MODULE_WARM AND RIFT_JOIN))  # at -O1, gcc 14 rejects a header made with -O2
+  elseif(sources AND NOT (MODULE_WARM AND RIFT_JOIN))  # at -O1, gcc 14 rejects the -O2 header
     target_precompile_headers(rift_${name} REUSE_FROM rift_pch)
   endif()
 

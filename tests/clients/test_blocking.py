@@ -122,7 +122,7 @@ def test_another_client_may_be_asked_to_resolve(nodes: ScriptedNodes, client: ri
         assert other.keyspace("cp").resolve(unknown.value) == 7
 
 
-# A signal to another thread does not wake the main thread. Nor does one that comes just before it blocks.
+# A signal to another thread does not wake the main thread.
 @pytest.mark.parametrize("receiver", [threading.main_thread, threading.current_thread], ids=["main", "another"])
 def test_ctrl_c_ends_a_call_that_waits(nodes: ScriptedNodes, client: riftkv.Client, monkeypatch: pytest.MonkeyPatch,
                                        receiver: Callable[[], Any]) -> None:
@@ -161,19 +161,14 @@ def test_the_end_of_an_interrupted_call_spares_the_next(nodes: ScriptedNodes, cl
         if b"7" in nodes.applied:
             ended.wait(PATIENCE)
         else:
-            eventually(lambda: signal.pthread_kill(main, signal.SIGUSR1) or interruptions, "the handler runs")
+            signal.pthread_kill(main, signal.SIGUSR1)
             stay_silent(context)
             ended.set()
 
-    def interrupt_once(*_: object) -> None:
-        if not interruptions:
-            interruptions.append(True)
-            raise KeyboardInterrupt
-
-    ended, main, interruptions, loop = threading.Event(), threading.get_ident(), [], client._loop
+    ended, main, loop = threading.Event(), threading.get_ident(), client._loop
     nodes.at = at
     loop.post(eventually, lambda: loop._inbox or b"7" in nodes.applied, "the next call has begun")
-    before = signal.signal(signal.SIGUSR1, interrupt_once)
+    before = signal.signal(signal.SIGUSR1, signal.default_int_handler)
     try:
         with pytest.raises(KeyboardInterrupt):
             client.keyspace("ap").put("a", "")
@@ -276,7 +271,8 @@ print(cp.put_all((str(i), "") for i in range(100)))
 
 
 def test_a_fork_finds_no_thread_of_an_idle_stream(nodes: ScriptedNodes, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("GRPC_EXPERIMENTS", "-posix_event_engine_enable_polling")  # see "fork" in docs/guides/clients.md
+    # For Debian 13's grpcio; see "fork" in docs/guides/clients.md.
+    monkeypatch.setenv("GRPC_EXPERIMENTS", "-posix_event_engine_enable_polling")
     program = f"""
 import os, threading, riftkv
 riftkv._pipe.IDLE_FOR = riftkv._pipe.FORK_PATIENCE = riftkv._sender.BURST_TIME = 60

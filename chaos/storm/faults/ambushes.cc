@@ -259,8 +259,8 @@ bool Storm::lose_appends() {
 }
 
 // A leader is cut off as one of its next configurations reaches the first follower, and that
-// follower often crashes. The others elect a leader that lacks the entry and overwrites it. The
-// configuration before it must then be in force again.
+// follower often loses power. A new leader that lacks the entry overwrites it. The configuration
+// before it must then be in force again.
 void Storm::lose_a_configuration() {
   const auto keyspace = cluster_.keyspace(options_.cp_keyspace);
   if (!options_.loses_configurations || !keyspace || duel_) return;  // a duel watches the network
@@ -270,7 +270,7 @@ void Storm::lose_a_configuration() {
     const LogIndex index = new_configuration_in(frame, partition);
     if (index <= seen) return;
     seen = index;
-    if (random().chance(0.5)) return;  // a change takes several configurations
+    if (random().chance(0.5)) return;  // so that later steps of a change are attacked too
     has_struck = true;
     note("lost_configuration");
     cut_outgoing(leader);

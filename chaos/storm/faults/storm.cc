@@ -21,14 +21,11 @@ void Storm::start(Time end) {
   if (options_.extra && opens_the_storm(*options_.extra)) {
     cluster_.world().after(std::chrono::milliseconds(1000), [this] { open_with_extra(extra_tries); });
     cluster_.world().after(time_for_extra, [this] { next(); });
-  } else if (options_.loses_configurations) {
+  } else if (options_.loses_configurations || (options_.extra != Extra::transactions && random().chance(0.4))) {
     cluster_.world().after(std::chrono::milliseconds(1000), [this] {
-      if (!is_over_) shrink_and_grow();
-    });
-    cluster_.world().after(std::chrono::milliseconds(2200), [this] { next(); });
-  } else if (options_.extra != Extra::transactions && random().chance(0.4)) {
-    cluster_.world().after(std::chrono::milliseconds(1000), [this] {
-      if (!is_over_) duel();
+      if (is_over_) return;
+      if (options_.loses_configurations) return shrink_and_grow();
+      duel();
     });
     cluster_.world().after(std::chrono::milliseconds(2200), [this] { next(); });
   } else {
