@@ -10,7 +10,8 @@ namespace {
 class Overlap : public testing::Test {
  protected:
   Overlap() {
-    MUST(system_.set_up(MUST(experiment::parse_experiment("nodes = 3\nclocks_apart = \"0s\"", "overlap"))));
+    const auto plan = MUST(experiment::parse_experiment("nodes = 3\nclocks_apart = \"0s\"", "overlap"));
+    MUST(system_.set_up(plan));
     system_.zero_clock();
   }
   std::chrono::milliseconds clock_offset() {

@@ -40,7 +40,8 @@ Outcome sabotaged_run(const Sabotage& sabotage) {
     const double second = to_seconds(system.now().time_since_epoch());
     return second < 12 ? sabotage.store(verb, second) : Code::ok;  // the final state can be read
   };
-  return MUST(run_experiment(MUST(parse_experiment(text, "sabotage")), system, {}));
+  const Experiment experiment = MUST(parse_experiment(text, "sabotage"));
+  return MUST(run_experiment(experiment, system, {}));
 }
 
 // Without a verb, all requests fail.
@@ -89,7 +90,8 @@ TEST(Sabotage, ABankFailsIfMoneyIsMissingBeforeItsFirstAudit) {
   const std::string text = "length = '2s'\n[[keyspace]]\nname = 'bank'\n[[load]]\nworkload = 'wallet'\naccounts = 9";
   MemorySystem system;
   system.memory.maps["bank"]["account:3"].value = "99";
-  const check::Row row = MUST(run_experiment(MUST(parse_experiment(text, "bank")), system, {})).results.rows.front();
+  const Experiment experiment = MUST(parse_experiment(text, "bank"));
+  const check::Row row = MUST(run_experiment(experiment, system, {})).results.rows.front();
   EXPECT_EQ(to_string(row.verdict), "FAIL");
   EXPECT_THAT(row.reasons, ::testing::Contains(::testing::HasSubstr("899 instead of 900")));
 }
