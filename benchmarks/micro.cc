@@ -24,7 +24,7 @@ class Puts {
   explicit Puts(benchmark::State& state) : state_(state) {
     for (int i = 0; i < 10'000; ++i) keys_.emplace_back(fmt::format("bench/{:010}", i));
   }
-  ~Puts() { state_.SetItemsProcessed(static_cast<std::int64_t>(state_.iterations() * batch_size)); }
+  ~Puts() { state_.SetItemsProcessed(state_.iterations() * std::int64_t{batch_size}); }
 
   const Bytes& key() { return keys_[rng_.below(keys_.size())]; }
   std::vector<wire::Command> commands() {
