@@ -47,6 +47,9 @@ TEST_F(FaultVerbs, BehindTheProxiesAKillLooksLikeADeathAndAResetDoesNot) {
         nodes_.ids(), [&](NodeId id) { return nodes_.log(id).find("node.leader_gone") != std::string::npos; });
   };
   nodes_.must({"keyspace", "create", "bank", "--mode", "cp"});
+  // Another leader would hand over to this one after ten seconds, perhaps just before the kill.
+  const NodeId preferred = nodes_.keyspace("bank")->partitions.front().owners.front();
+  nodes_.must({"members", "transfer", "bank", to_string(preferred)});
   const auto all_follow = [&] { return nodes_.run({"put", "--ks", "bank", "k", "v", "-c", "all"}).exit == 0; };
   for (int round = 0; round < 3; ++round) {
     for (const char* link : {"n1>n2", "n2>n1", "n1>n3", "n3>n1", "n2>n3", "n3>n2"}) nodes_.must({"net", "reset", link});
@@ -54,7 +57,7 @@ TEST_F(FaultVerbs, BehindTheProxiesAKillLooksLikeADeathAndAResetDoesNot) {
   }
   EXPECT_EQ(noticed(), 0);
   nodes_.must({"cluster", "kill", to_string(nodes_.next_leader("bank"))});
-  EXPECT_TRUE(eventually([&] { return noticed() > 0; }));
+  EXPECT_TRUE(eventually([&] { return noticed() > 0; })) << nodes_.log(nodes_.next_leader("bank"));
 }
 
 TEST_F(FaultVerbs, SetAClockBackFillADiskAndCutThePower) {
