@@ -47,7 +47,7 @@ function(rift_entry name)
   # Some tests look for the folders of throw-away clusters in /tmp.
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${T_TIMEOUT} RUN_SERIAL ${T_ALONE} COST "0${T_SECONDS}"
     SKIP_RETURN_CODE 77 ENVIRONMENT "RIFT_BUILD=${CMAKE_BINARY_DIR};PYTHONPATH=${CMAKE_SOURCE_DIR}/clients/python;TMPDIR=/tmp")
-  # This test needs a whole core. scripts/test runs three tests on each, but only one under a sanitizer.
+  # Such a test needs a whole core. Without a sanitizer, scripts/test has three slots per core.
   if(T_BUSY AND T_LONG AND NOT RIFT_SANITIZE)
     set_tests_properties(${name} PROPERTIES PROCESSORS 3)
   endif()

@@ -70,7 +70,7 @@ grpc::Status decode_request(grpc::ByteBuffer& bytes, google::protobuf::MessageLi
 
 grpc::ByteBuffer encode_response(const google::protobuf::MessageLite& message) {
   grpc_slice raw = grpc_slice_malloc(message.ByteSizeLong());
-  (void)message.SerializeWithCachedSizesToArray(GRPC_SLICE_START_PTR(raw));  // returns only the end
+  (void)message.SerializeWithCachedSizesToArray(GRPC_SLICE_START_PTR(raw));  // an end pointer
   const grpc::Slice slice(raw, grpc::Slice::STEAL_REF);
   return {&slice, 1};
 }

@@ -47,9 +47,7 @@ TEST_F(FaultVerbs, BehindTheProxiesAKillLooksLikeADeathAndAResetDoesNot) {
         nodes_.ids(), [&](NodeId id) { return nodes_.log(id).find("node.leader_gone") != std::string::npos; });
   };
   nodes_.must({"keyspace", "create", "bank", "--mode", "cp"});
-  // Another leader would hand over to this one after ten seconds, perhaps just before the kill.
-  const NodeId preferred = nodes_.keyspace("bank")->partitions.front().owners.front();
-  nodes_.must({"members", "transfer", "bank", to_string(preferred)});
+  nodes_.lead_from_first_owner("bank");  // or leadership may move just before the kill
   const auto all_follow = [&] { return nodes_.run({"put", "--ks", "bank", "k", "v", "-c", "all"}).exit == 0; };
   for (int round = 0; round < 3; ++round) {
     for (const char* link : {"n1>n2", "n2>n1", "n1>n3", "n3>n1", "n2>n3", "n3>n2"}) nodes_.must({"net", "reset", link});
