@@ -78,15 +78,17 @@ def paste(page: str, home: Path) -> None:
     try:
         subprocess.run(["bash", "-c", script], cwd=home, env=environment, stdin=subprocess.DEVNULL, check=True, timeout=600)
     finally:
-        subprocess.run([BUILD / "rift", "cluster", "down"], env=environment, capture_output=True)
+        for plan in home.glob(".local/state/rift/*/cluster.json"):
+            subprocess.run([BUILD / "rift", "cluster", "down", "--dir", plan.parent], env=environment, capture_output=True)
     for n, (command, comment) in enumerate(steps):
         status, stdout, stderr = ((home / f"{n}.{kind}").read_text() for kind in ("exit", "out", "err"))
         assert holds(comment, int(status), stdout, stderr), f"{command}  # {comment}\n{stdout}{stderr}exit {status}"
 
 
-@pytest.mark.parametrize("page", ["README.md", "docs/tutorial.md"])
-def test_every_block_does_what_its_comments_claim(page: str, tmp_path: Path) -> None:
-    paste((TOP / page).read_text(), tmp_path)
+def test_the_tutorial_works_after_the_readme(tmp_path: Path) -> None:
+    # The README's table leaves a default cluster behind.
+    earlier = "```sh\nbuild/release/rift cluster up --nodes 1\n```\n"
+    paste((TOP / "README.md").read_text() + earlier + (TOP / "docs/tutorial.md").read_text(), tmp_path)
 
 
 def test_the_regions_guide_works_on_one_machine(tmp_path: Path) -> None:
