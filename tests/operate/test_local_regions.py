@@ -39,6 +39,7 @@ def test_the_round_trips_survive_a_heal_and_a_restart() -> None:
 
         rift("cluster down")
         assert "with other regions" in rift.refused("cluster up --regions", 1)
+        assert "another --name" in rift.refused("cluster up --regions us=2,eu=2", 1)
         assert [node["region"] for node in rift.json("cluster up")["nodes"]] == ["home", "home", "far"]
         assert "home.far 300 ms" in rift("cluster status")
         assert seconds_of_a_write_to_all_regions(rift) >= 0.3

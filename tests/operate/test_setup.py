@@ -233,6 +233,7 @@ def test_the_wildcard_address_serves_ipv6_on_every_port(tmp_path: Path) -> None:
 
 
 def test_an_invitation_needs_the_ca_of_the_cluster(first: Shell) -> None:
+    assert "with the same --etc" in first.refused("invite n3 --etc elsewhere")
     shutil.rmtree(first.folder / "e1/ca")
     first("certs init --ca e1/ca")
     assert "is not the CA" in first.refused("invite n3 --etc e1")

@@ -49,8 +49,8 @@ Result<void> invite_machine(const SetupOptions& options) {
   const auto authority = access::read_authority(machine.authority_folder());
   if (!authority)
     return rift::fail(Code::invalid,
-                      fmt::format("{}; run this as root on the machine where you ran `rift init`, or restore the "
-                                  "backup of the CA to {}",
+                      fmt::format("{}; run this as root on the machine where you ran `rift init`, with the same "
+                                  "--etc, or restore the backup of the CA to {}",
                                   authority.error().detail, machine.authority_folder()));
   const server::Config config =
       TRY(server::load_config({.path = machine.config_path(), .overrides = {}, .environment = {}}));
