@@ -35,9 +35,8 @@ class Stream {
       : client_(std::move(client)), thread_([this, options] {
           const auto begun = steady_clock::now();
           for (std::size_t i = 0; !stopping_; ++i) {
-            std::this_thread::sleep_until(begun + seconds(1) * i / options.per_second);
-            client_->submit(options.operation(i),
-                            [this](const Answer& answer) { ++(answer.is_done() ? done_ : failed_); });
+            std::this_thread::sleep_until(begun + Duration(seconds(1)) * i / options.per_second);
+            client_->submit(options.operation(i), [this, i](const Answer& answer) { count(i, answer); });
           }
         }) {}
   ~Stream() {
@@ -48,6 +47,14 @@ class Stream {
   std::size_t failed() const { return failed_; }
 
  private:
+  void count(std::size_t number, const Answer& answer) {
+    if (answer.is_done()) {
+      ++done_;
+    } else if (failed_++ % 100 == 0 && !stopping_) {
+      std::cout << "operation " + std::to_string(number) + ": " + test::describe(answer) << std::endl;
+    }
+  }
+
   std::atomic<bool> stopping_{false};
   std::atomic<std::size_t> done_{0};
   std::atomic<std::size_t> failed_{0};
