@@ -10,11 +10,11 @@ namespace rift::cli {
 
 Result<chaos::fault::Geography> wanted_geography(chaos::experiment::RegionOptions options, const std::string& dir) {
   if (options.regions.empty()) return chaos::fault::Geography();
-  const auto for_new_cluster = chaos::experiment::parse_regions(options);
+  auto for_new_cluster = chaos::experiment::parse_regions(options);
   const auto plan = cluster::read_plan(dir);
   if (!plan) return for_new_cluster;
   options.nodes = static_cast<std::uint32_t>(plan->nodes.size());
-  const auto geography = chaos::experiment::parse_regions(options);
+  auto geography = chaos::experiment::parse_regions(options);
   if (geography || !for_new_cluster) return geography;
   return fail(Code::invalid,
               fmt::format("these regions do not fit the number of nodes in {}; omit --regions, or start a new "
