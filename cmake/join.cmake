@@ -1,5 +1,5 @@
 # rift_join(VARIABLE NAME) replaces the list of .cc files in VARIABLE by a few generated files that
-# include them (a unity build). Headers and templates are then compiled once for up to 50 files,
+# include them (a unity build). Headers and templates are then compiled once for up to 55 files,
 # which makes a first build several times as fast. The price: a name that is private to a file must
 # be unique in its module.
 #
@@ -8,7 +8,7 @@ option(RIFT_JOIN "Compile several files of a module as one" ON)
 set(RIFT_SMALL_UNITS "" CACHE STRING "Folders, such as src/cp, whose units are small, so that edits compile fast")
 
 function(rift_join variable name)
-  set(files_max 50)
+  set(files_max 55)  # the compiler then needs almost 2 GiB for the largest unit, of src/cli
   list(LENGTH ${variable} count)
   if(NOT RIFT_JOIN OR count LESS 2)
     return()
