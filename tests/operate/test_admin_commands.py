@@ -187,7 +187,7 @@ def test_a_node_that_was_lost_while_it_left_cannot_return_with_its_data() -> Non
         eventually(is_leaving, "n2 knows that it leaves")
         rift("cluster kill n2")
         rift("net heal")
-        # Each finished move changes the cluster map, and a node refuses a recovery planned on an older one.
+        # A finished move changes the cluster map, which would outdate the recovery's plan.
         eventually(lambda: rift.json("hints")["moving"] == 0, "the moves finish")
         rift("members recover --lost n2 --accept-loss")
         rift("cluster restart n2")
