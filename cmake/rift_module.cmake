@@ -79,9 +79,8 @@ function(rift_module name)
   endif()
   if(MODULE_COLD AND RIFT_JOIN)  # the debug preset has one level for both
     target_precompile_headers(rift_${name} REUSE_FROM rift_cold_pch)
-  elseif(MODULE_WARM AND RIFT_JOIN AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  elseif(sources AND NOT (MODULE_WARM AND RIFT_JOIN AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
     # At -O1, gcc 12 accepts the -O2 header, but gcc 14 rejects it.
-  elseif(sources)
     target_precompile_headers(rift_${name} REUSE_FROM rift_pch)
   endif()
 
