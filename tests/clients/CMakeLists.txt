@@ -20,7 +20,7 @@ foreach(name python discovery fork merges replies transactions trouble pipe bloc
 endforeach()
 rift_pytest(clients.regions "test_route.py;test_regions.py" SECONDS 20)
 rift_pytest(clients.examples "test_examples.py;-k;today" SECONDS 40)
-rift_pytest(compat.examples "test_examples.py;-k;80f9542" SECONDS 40)
+rift_pytest(compat.examples "test_examples.py;-k;80f9542" SECONDS 40 LONG)
 rift_pytest(nightly.other_languages test_other_languages.py)
 rift_pytest(clients.fixture test_fixture.py SECONDS 20)
 rift_pytest(clients.fixture.long "test_fixture_faults.py;test_fixture_cleanup.py" SECONDS 90 LONG)

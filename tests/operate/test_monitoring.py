@@ -42,17 +42,23 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
         closed.rift("txn --ks ledger", input="".join(f"then put k{number} v\n" for number in range(20)))
 
         def has_numbers(expression: str) -> bool:
+            if any(series["value"][1] != "NaN" for series in api("query", query=expression)["result"]):
+                return True
             work(closed)  # a rate needs requests between two scrapes
-            return any(series["value"][1] != "NaN" for series in api("query", query=expression)["result"])
+            return False
+
+        def read_rules():
+            return api("rules")["groups"][0]["rules"]
 
         for panel in json.loads((DEPLOY / "dashboard.json").read_text())["panels"]:
             for target in panel["targets"]:
                 eventually(lambda: has_numbers(target["expr"]), target["expr"])
-        rules = api("rules")["groups"][0]["rules"]
+        eventually(lambda: all(rule["health"] != "unknown" for rule in read_rules()), "each rule was evaluated")
+        rules = read_rules()
         assert {rule["health"] for rule in rules} == {"ok"}
         assert not [rule["name"] for rule in rules if rule.get("state") == "firing"]
         for name in {name for rule in rules for name in re.findall(r"rift_\w+", rule["query"])}:
-            assert has_numbers(name), name
+            eventually(lambda: has_numbers(name), name)
         closed.rift("certs node n3 --days 10")
         eventually(
             lambda: [

@@ -1,6 +1,6 @@
 """Job queues and a cache, as their packages come. The results are the first table of docs/guides/redis.md.
 
-RIFT_REDIS_JOBS sets the number of jobs.
+RIFT_REDIS_JOBS sets the number of jobs, and makes a long run with every queue.
 """
 from __future__ import annotations
 
@@ -39,7 +39,8 @@ def program(name: str, role: str, port: int, folder: Path, jobs: int = JOBS) -> 
                 os.killpg(process.pid, signal.SIGKILL)
 
 
-@pytest.mark.parametrize("name", QUEUES)
+# A short run leaves RQ and BullMQ to test_failover.py.
+@pytest.mark.parametrize("name", QUEUES if "RIFT_REDIS_JOBS" in os.environ else ["celery", "bull"])
 def test_no_job_is_lost_when_the_leader_is_killed(cluster: Cluster, tmp_path: Path, name: str) -> None:
     ran = tmp_path / "ran"
     ran.touch()

@@ -141,9 +141,10 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
   }
 }
 
-// Includes the extras that the seeds do not draw at the moment.
+// A short run takes only the extras that no seed draws. The test above repeats some of the others.
 TEST(Sim, AStormWithAnyExtraRepeatsItself) {
   for (const storm::ExtraSwitch& known : storm::extra_switches) {
+    if (known.is_drawn && seed_count() < seeds_for_every_branch) continue;
     const storm::RunOptions options{.seed = 3, .extra = known.extra};
     EXPECT_EQ(storm::run_seed(options).trace_hash, storm::run_seed(options).trace_hash) << known.name;
   }
