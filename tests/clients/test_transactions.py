@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any, Iterator
 
 import grpc
@@ -11,7 +11,7 @@ import jsonschema
 import pytest
 
 import riftkv
-from clusters import PATIENCE, TOP, Cluster
+from clusters import PATIENCE, TOP, Cluster, eventually
 from conftest import running
 from riftkv._read_own import ReadOwn
 from riftkv.v1 import admin_pb2 as admin
@@ -175,19 +175,37 @@ def test_rift_txn_explains_the_phases(cluster: Cluster) -> None:
     assert sorted(phases, key=told.stderr.index) == phases
 
 
+def cut_during_a_commit(cluster: Cluster, pool: ThreadPoolExecutor, home: int, other: int,
+                        first: bytes, key: bytes) -> Future[kv.Reply] | None:
+    """Returns the transaction if the cut leaves `key` locked. On a busy machine, the cut can miss the lock."""
+    def is_locked(budget_ms: int) -> bool:
+        return execute(cluster, other, "thin", key=key, get={}, budget_ms=budget_ms).code == "overloaded"
+
+    # The delay leaves time to cut the link between the prepare and the finish.
+    cluster.rift(f"net delay n{home}>n{other} 400ms")
+    transfer = pool.submit(execute, cluster, home, "thin", txn=increments([first, key]))
+    while not transfer.done() and not is_locked(50):
+        pass
+    cluster.rift(f"net cut n{home} / n{other}")
+    if is_locked(1000):
+        return transfer
+    cluster.rift("net heal")
+    transfer.result()
+    eventually(lambda: execute(cluster, home, "thin", key=key, get={}).outcome == kv.OUTCOME_DONE, "the link is back")
+    return None
+
+
 def test_a_locked_key_names_the_partition_that_it_waits_for(cluster: Cluster) -> None:
     cluster.rift("keyspace create thin --mode cp --partitions 4 --copies 1")
     cluster.rift("scan --ks thin --deadline 60s")
-    first, key, *_ = spread("locked")
-    home, other = (execute(cluster, keyspace="thin", key=one, get={}).receipt.served_by for one in (first, key))
+    home, other = (execute(cluster, keyspace="thin", key=one, get={}).receipt.served_by for one in spread("locked")[:2])
     assert home != other
-    # The delay leaves time to cut the link between the prepare and the finish.
-    cluster.rift(f"net delay n{home}>n{other} 400ms")
     with ThreadPoolExecutor() as pool, riftkv.connect(cluster.addresses[other - 1], pinned=True, deadline=4) as client:
-        transfer = pool.submit(execute, cluster, home, "thin", txn=increments([first, key]))
-        while execute(cluster, other, "thin", key=key, get={}, budget_ms=50).code != "overloaded":
-            assert not transfer.done()
-        cluster.rift(f"net cut n{home} / n{other}")
+        for attempt in range(10):
+            first, key, *_ = spread(f"locked{attempt}")
+            if transfer := cut_during_a_commit(cluster, pool, home, other, first, key):
+                break
+        assert transfer, "no cut left a key locked"
         thin = client.keyspace("thin")
         calls = [pool.submit(thin.get, key), pool.submit(thin.add, key, 10)]
         commands = [pool.submit(cluster.rift.refused, f"{words} --ks thin --via n{other} --deadline 4s")
