@@ -21,6 +21,7 @@ set(options_of_folders SECONDS 40)
 set(options_of_lock_terminal SECONDS 40)
 set(options_of_members SECONDS 45)
 set(options_of_rebalance SECONDS 35)
+set(options_of_redis_experiment ALONE)  # on a busy machine, a short run is inconclusive
 set(options_of_story SECONDS 30)
 set(options_of_trial ALONE LONG)
 

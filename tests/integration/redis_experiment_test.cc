@@ -1,5 +1,5 @@
-// Experiments with `protocol = "redis"`, on real processes. Nothing here depends on the speed of
-// the machine. The first test needs Redis and redis-py, which scripts/setup installs.
+// Experiments with `protocol = "redis"`, on real processes. The first test needs Redis and
+// redis-py, which scripts/setup installs.
 #include <filesystem>
 
 #include <gmock/gmock.h>
