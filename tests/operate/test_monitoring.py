@@ -47,15 +47,10 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
             work(closed)  # a rate needs requests between two scrapes
             return False
 
-        def read_rules():
-            return api("rules")["groups"][0]["rules"]
-
         for panel in json.loads((DEPLOY / "dashboard.json").read_text())["panels"]:
             for target in panel["targets"]:
                 eventually(lambda: has_numbers(target["expr"]), target["expr"])
-        eventually(lambda: all(rule["health"] != "unknown" for rule in read_rules()), "each rule was evaluated")
-        rules = read_rules()
-        assert {rule["health"] for rule in rules} == {"ok"}
+        rules = api("rules")["groups"][0]["rules"]
         assert not [rule["name"] for rule in rules if rule.get("state") == "firing"]
         for name in {name for rule in rules for name in re.findall(r"rift_\w+", rule["query"])}:
             eventually(lambda: has_numbers(name), name)
@@ -68,6 +63,10 @@ def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp
             ],
             "the alert fires",
         )
+        # Prometheus has now evaluated the rules with all their metrics.
+        rules = api("rules")["groups"][0]["rules"]
+        assert {rule["health"] for rule in rules} == {"ok"}
+        assert [rule["name"] for rule in rules if rule.get("state") == "firing"] == ["RiftCertificateEnds"]
 
 
 def test_explain_shows_each_replica_with_its_time(closed: Cluster) -> None:

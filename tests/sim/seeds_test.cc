@@ -141,7 +141,7 @@ TEST(Sim, SeedsPassRepeatAndReachTheRareBranches) {
   }
 }
 
-// A short run takes only the extras that no seed draws. The test above repeats some of the others.
+// A long run takes every extra. A short run takes only those that no seed draws.
 TEST(Sim, AStormWithAnyExtraRepeatsItself) {
   for (const storm::ExtraSwitch& known : storm::extra_switches) {
     if (known.is_drawn && seed_count() < seeds_for_every_branch) continue;
