@@ -6,7 +6,7 @@ foreach(name IN LISTS names)
   rift_test_file(sim.${name} sim_test ${name}_test.cc BUSY)
 endforeach()
 rift_test_file(sim.engine sim_test engine_test.cc SECONDS 20)
-rift_test_file(sim.rows sim_test rows_test.cc BUSY LONG)
+rift_test_file(sim.rows sim_test rows_test.cc BUSY LONG SECONDS 240)
 
 # Every run has the first seeds. The long entries have many more, and demand that the rare
 # branches were reached.
