@@ -11,11 +11,9 @@ namespace rift::cluster::test {
 
 class Folder {
  public:
-  Folder() {
-    char name[] = "/tmp/rift-test-XXXXXX";
-    const char* made = ::mkdtemp(name);
-    if (made == nullptr) std::abort();
-    path_ = made;
+  Folder() : Folder("/tmp") {}
+  explicit Folder(const std::string& parent) : path_(parent + "/rift-test-XXXXXX") {
+    if (::mkdtemp(path_.data()) == nullptr) std::abort();
   }
   ~Folder() {
     std::error_code ignored;
