@@ -36,10 +36,10 @@ class Trial : public ::testing::Test {
   // Of so few rounds, one stall of the machine decides the p95. scripts/nightly holds the p95 of 20
   // rounds to the same times.
   static double median(const json& value, const char* figure) { return value.at(figure).at("p50_ms").get<double>(); }
-  static std::string memory() { return std::filesystem::is_directory("/dev/shm") ? "/dev/shm" : "/tmp"; }
+  static std::string temporary_root() { return std::filesystem::is_directory("/dev/shm") ? "/dev/shm" : "/tmp"; }
 
   test::Folder folder_;
-  test::Program program_{folder_, {"TMPDIR=" + memory()}};
+  test::Program program_{folder_, {"TMPDIR=" + temporary_root()}};
 };
 
 TEST_F(Trial, AKilledLeaderIsReplacedInTimeAndNothingAcknowledgedIsLost) {
@@ -60,12 +60,13 @@ TEST_F(Trial, AFollowerThatWasAwayCatchesUpUnderLoad) {
 }
 
 TEST_F(Trial, ACatchUpByTheLogAloneShowsNothing) {
-  const test::Folder temporary(memory());
+  // The benchmark keeps the folder of an inconclusive round, so the test must remove it.
+  const test::Folder temporary(temporary_root());
   const test::Program program(folder_, {"TMPDIR=" + temporary.path()});
   const auto finished = program.run({"bench", "catch-up", "--rounds", "1", "--writes", "100", "-o", "json"});
   EXPECT_EQ(finished.exit, 2) << finished.out;
   EXPECT_NE(finished.out.find("without a snapshot"), std::string::npos) << finished.out;
-  EXPECT_FALSE(std::filesystem::is_empty(temporary.path())) << "the logs of the round are gone";
+  EXPECT_FALSE(std::filesystem::is_empty(temporary.path())) << "the benchmark has not kept its folder";
 }
 
 TEST_F(Trial, EveryNodeOfAnApKeyspaceAnswersAlone) {
