@@ -221,7 +221,7 @@ TEST_F(CompatCluster, AFolderWithUsersAndItsBackupOpenWhole) {
 }
 
 class CompatRelease : public CompatCluster, public testing::WithParamInterface<const char*> {};
-INSTANTIATE_TEST_SUITE_P(Each, CompatRelease, testing::Values("80f9542", "5173ae6"));
+INSTANTIATE_TEST_SUITE_P(Each, CompatRelease, testing::Values("80f9542", "5173ae6", "1868363"));
 
 TEST_P(CompatRelease, AFolderWithEveryKindOfKeyspaceAndItsBackupOpenWhole) {
   open(baseline_path("cluster.tar.xz", GetParam()));

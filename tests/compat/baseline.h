@@ -28,7 +28,7 @@ inline Lines read_lines(const std::string& path) {
 // Returns the lines of the baselines that this build lacks.
 inline Lines gone(const std::string& name, const Lines& today) {
   Lines missing;
-  for (const char* release : {"317f231", "80f9542", "5173ae6"}) {
+  for (const char* release : {"317f231", "80f9542", "5173ae6", "1868363"}) {
     if (name == "json.txt" && release == std::string("5173ae6")) continue;  // it added no field
     const Lines promised = read_lines(baseline_path(name, release));
     if (promised.empty()) missing.insert("no baseline " + baseline_path(name, release));

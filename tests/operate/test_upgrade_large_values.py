@@ -1,4 +1,4 @@
-"""Old and new nodes store large values differently, and still agree. scripts/upgrade runs it."""
+"""Old and new nodes agree on large values, however they store them. scripts/upgrade runs it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A cluster of the last release gets regions, but not before its last node is upgraded. scripts/upgrade runs it."""
+"""A cluster of release 1.0.0 gets regions, but not before its last node is upgraded. scripts/upgrade runs it."""
 
 from __future__ import annotations
 

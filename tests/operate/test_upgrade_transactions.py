@@ -1,4 +1,4 @@
-"""Transactions span partitions once the last node is upgraded. scripts/upgrade runs it."""
+"""Transactions span partitions once the last node of 1.0.0 is upgraded. scripts/upgrade runs it."""
 
 from __future__ import annotations
 
