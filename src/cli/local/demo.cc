@@ -35,7 +35,12 @@ struct DemoOptions {
   std::string calm = "5s";
   std::string split = "20s";
   std::string healed = "10s";
+  double rate = 30;
+  bool may_slow_down = false;  // the user has chosen neither the times nor the rate
 };
+
+// After three halvings, the run takes almost five minutes.
+constexpr int halvings_max = 3;
 
 // The story with the times and the number of nodes that the user wants.
 Result<experiment::Experiment> story_of(const DemoOptions& options) {
@@ -44,6 +49,7 @@ Result<experiment::Experiment> story_of(const DemoOptions& options) {
   const Duration split = TRY(parse_duration(options.split));
   story.calm = TRY(parse_duration(options.healed));
   story.nodes = options.nodes;
+  story.loads.front().rate = options.rate;
   story.network = experiment::parse_network(options.network);
   for (auto& spec : story.keyspaces) spec.copies = options.nodes;
   experiment::Step& cut = story.steps.front();
@@ -64,7 +70,41 @@ std::string replay_line(const DemoOptions& options, std::uint64_t seed) {
   if (options.calm != defaults.calm) line += " --calm " + options.calm;
   if (options.split != defaults.split) line += " --split " + options.split;
   if (options.healed != defaults.healed) line += " --healed " + options.healed;
+  if (options.rate != defaults.rate) line += fmt::format(" --rate {:g}", options.rate);
   return line;
+}
+
+// The same number of requests, in twice the time.
+DemoOptions at_half_speed(DemoOptions options) {
+  for (std::string* time : {&options.calm, &options.split, &options.healed})
+    *time = fmt::format("{:g}s", 2 * to_seconds(MUST(parse_duration(*time))));
+  options.rate /= 2;
+  return options;
+}
+
+// Returns nothing if the run has a verdict, good or bad.
+std::optional<std::string> missing_evidence(const chaos::check::Results& results) {
+  if (chaos::check::exit_code(results) != 2) return std::nullopt;
+  const auto open = std::ranges::find_if(results.rows, [](const chaos::check::Row& row) {
+    return row.verdict == chaos::check::Verdict::inconclusive || row.verdict == chaos::check::Verdict::not_shown;
+  });
+  return open->reasons.front();
+}
+
+// Repeats a run that had too little evidence, ever more slowly. Each run is judged by the same
+// rules, and a FAIL or an ERROR is final.
+Result<ExperimentRan> run_until_conclusive(DemoOptions options, ExperimentRun& wanted, Stop& stop) {
+  for (int halvings = 0;; ++halvings) {
+    ExperimentRan ran = TRY(run_and_report(wanted, stop));
+    const auto missing = missing_evidence(ran.story.results);
+    if (!missing || !options.may_slow_down || halvings == halvings_max) return ran;
+    if (!options.keep && !ran.kept.empty()) Scratch(ran.kept).remove();
+    tell("This run gave too little evidence: {}.\nThe demo runs again, at half the rate for twice as long.\n",
+         *missing);
+    options = at_half_speed(options);
+    wanted.experiment = TRY(story_of(options));
+    wanted.replay = replay_line(options, wanted.seed);
+  }
 }
 
 // The story has three nodes of its own, so the history of the load does not contain it.
@@ -119,7 +159,7 @@ Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop
     wanted.interact = [&play](const experiment::Controls& controls) { play->interact(controls); };
     wanted.watch = [&play](const experiment::Progress& progress) { play->show(progress); };
   }
-  auto finished = run_and_report(wanted, stop);
+  auto finished = run_until_conclusive(options, wanted, stop);
   const bool wants_lab = play && play->wants_lab();
   play.reset();
   if (wants_lab) return run_lab(context, {.nodes = options.nodes});
@@ -163,6 +203,8 @@ void add_demo(CLI::App& app, Context& context) {
   CLI::App* verb =
       app.add_subcommand("demo", "See the CAP theorem: cp beside ap in a network partition, on real nodes");
   verb->footer(
+      "If the machine is too busy for a verdict, --auto runs again more slowly, unless you set the times or the "
+      "rate.\n\n"
       "Example:  rift demo --auto\n"
       "The same in a browser:  rift lab\nMore experiments, and your own:  rift chaos --help");
   verb->add_option("--story", options->story, "The scenario to run: split-brain")->capture_default_str();
@@ -185,9 +227,17 @@ void add_demo(CLI::App& app, Context& context) {
   verb->add_option("--calm", options->calm, "Time before the network partition")->capture_default_str();
   verb->add_option("--split", options->split, "Duration of the network partition")->capture_default_str();
   verb->add_option("--healed", options->healed, "Time after the heal")->capture_default_str();
+  verb->add_option("--rate", options->rate, "Requests per second of each client")
+      ->check(CLI::Range(1.0, 1000.0))
+      ->capture_default_str();
   verb->add_flag("--keep", options->keep, "Keep the cluster's data directory");
   add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = run_demo(context, *options); });
+  verb->callback([&context, options, verb] {
+    const auto is_given = [verb](const char* name) { return verb->count(name) > 0; };
+    options->may_slow_down =
+        options->is_auto && std::ranges::none_of(std::array{"--calm", "--split", "--healed", "--rate"}, is_given);
+    context.exit = run_demo(context, *options);
+  });
 }
 
 }  // namespace rift::cli
