@@ -15,7 +15,7 @@ endif()
 
 set(RIFT_SANITIZE "" CACHE STRING "address, thread or empty")
 option(RIFT_TESTS "Build the tests" ON)
-option(RIFT_WERROR "Treat warnings as errors" OFF)
+option(RIFT_WERROR "Look for warnings, and treat them as errors" OFF)
 option(RIFT_FUZZ "Instrument for libFuzzer; needs RIFT_SANITIZE=address" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
@@ -72,7 +72,7 @@ rift_module(chaos_report COLD DIR chaos/report
                          DEPS history chaos_check chaos_fault chaos_experiment
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_search COLD DIR chaos/search DEPS chaos_check chaos_experiment)
-rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal wire node caller chaos_fault)
+rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal kv wire cp ap node caller chaos_fault)
 rift_module(chaos_run    WARM DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                               chaos_experiment)

@@ -11,7 +11,7 @@
 
 namespace rift::cluster {
 
-inline tl::unexpected<Error> io_error(const std::string& what) {
+inline Failed io_error(const std::string& what) {
   return rift::fail(Code::io, fmt::format("{}: {}", what, std::strerror(errno)));
 }
 

@@ -58,7 +58,7 @@ void close_descriptors_from(int first) {
   ::close(folder);
 }
 
-tl::unexpected<Error> system_failure(int number) { return rift::fail(Code::io, std::strerror(number)); }
+Failed system_failure(int number) { return rift::fail(Code::io, std::strerror(number)); }
 
 std::vector<char*> pointers_to(std::vector<std::string>& words) {
   std::vector<char*> pointers;
@@ -77,6 +77,7 @@ class ForkedChild {
 
   [[noreturn]] void execute(pid_t parent) {
     if (options_.network >= 0 && ::setns(options_.network, CLONE_NEWNET) != 0) give_up();
+    if (options_.niceness != 0) ::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + options_.niceness);
     if (const auto& account = options_.account) {
       if (::setgroups(0, nullptr) != 0 || ::setgid(account->group) != 0 || ::setuid(account->user) != 0) give_up();
     }

@@ -95,3 +95,9 @@ find_library(RIFT_JEMALLOC_LIBRARY jemalloc REQUIRED)
 find_library(RIFT_EDIT_LIBRARY edit REQUIRED)
 add_library(rift_edit INTERFACE)
 target_link_libraries(rift_edit INTERFACE "${RIFT_EDIT_LIBRARY}")
+
+# Like warnings, the check of format strings is for those who edit the code. Later releases of fmt
+# do not have this switch.
+if(NOT RIFT_WERROR AND fmt_VERSION VERSION_LESS 11)
+  target_compile_definitions(rift_flags INTERFACE FMT_CONSTEVAL=)
+endif()

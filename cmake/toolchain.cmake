@@ -34,8 +34,13 @@ if(RIFT_LINKS_WITH_MOLD)
 endif()
 
 find_package(Threads REQUIRED)
-set(rift_warnings -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wswitch-enum $<$<BOOL:${RIFT_WERROR}>:-Werror>)
 add_library(rift_flags INTERFACE)
+# Warnings take compile time, and help only someone who edits the code.
+if(RIFT_WERROR)
+  set(rift_warnings -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wswitch-enum -Werror)
+else()
+  set(rift_warnings -w)
+endif()
 # libriftkv takes objects from the modules, and users may link it into a shared library.
 # Some libraries add -pthread, and a precompiled header must have the same flags as its users.
 target_compile_options(rift_flags INTERFACE ${rift_warnings} -pthread -fPIC -fno-semantic-interposition

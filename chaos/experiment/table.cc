@@ -139,7 +139,7 @@ Result<void> Table::end() const {
   return {};
 }
 
-tl::unexpected<Error> Table::wrong(const Node& node, const std::string& why) const {
+Failed Table::wrong(const Node& node, const std::string& why) const {
   return rift::fail(Code::invalid, fmt::format("{}:{}:{}: {}", file_, node.line, node.column, why));
 }
 

@@ -89,8 +89,8 @@ class Table {
 
   Result<void> end() const;  // call this last
 
-  tl::unexpected<Error> wrong(const Node& node, const std::string& why) const;
-  tl::unexpected<Error> wrong(const std::string& why) const { return wrong(node_, why); }
+  Failed wrong(const Node& node, const std::string& why) const;
+  Failed wrong(const std::string& why) const { return wrong(node_, why); }
   const std::string& file() const { return file_; }
 
  private:

@@ -14,7 +14,7 @@ using nlohmann::json;
 
 constexpr int json_depth_max = 6;
 
-tl::unexpected<Error> must_be(const char* name, const std::string& what) {
+Failed must_be(const char* name, const std::string& what) {
   return fail(Code::invalid, fmt::format("'{}' must be {}", name, what));
 }
 

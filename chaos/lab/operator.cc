@@ -116,7 +116,7 @@ Result<Commands> Operator::heal(const std::vector<std::string>& troubles, Time n
                  fmt::format("cannot heal the fault ({}): {}", in_words(trouble.fault), ended.error().detail)};
   }
   TRY(look(now));
-  if (failure) return tl::unexpected(*failure);
+  if (failure) return Failed(*failure);
   return commands;
 }
 

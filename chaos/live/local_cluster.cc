@@ -109,7 +109,7 @@ Result<std::unique_ptr<LocalCluster>> LocalCluster::up(const LocalClusterOptions
   const auto saved = result->save_plan();
   // A full disk must not prevent the start of an existing cluster whose saved plan has the same
   // addresses.
-  if (!saved && (!exists || !result->moved_ports_.empty())) return tl::unexpected(saved.error());
+  if (!saved && (!exists || !result->moved_ports_.empty())) return Failed(saved.error());
   if (options.on_listening) TRY(options.on_listening(result->plan()));
   if (!geography.empty() && !options.defers_delays) TRY(result->network_->set_geography(geography));
   result->control_ = TRY(cluster::ControlServer::create(

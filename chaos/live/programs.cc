@@ -216,7 +216,7 @@ std::vector<experiment::CommandExit> Programs::take_exits() {
   return exits;
 }
 
-tl::unexpected<Error> Programs::nothing_recorded(const std::string& when) const {
+Failed Programs::nothing_recorded(const std::string& when) const {
   return rift::fail(
       Code::invalid,
       fmt::format("the programs recorded no operations{}; their {}\nA Redis client must connect to "

@@ -74,7 +74,7 @@ class Programs {
   bool is_under_test(const Running& one) const { return options_.has_check || one.only_prints; }
   bool needs_operations() const;
   void terminate();
-  tl::unexpected<Error> nothing_recorded(const std::string& when) const;
+  Failed nothing_recorded(const std::string& when) const;
 
   const Options options_;
   std::chrono::steady_clock::time_point started_{};

@@ -75,7 +75,7 @@ std::vector<ConcurrentLoss> ledger_of(sim::SimNode& node, const std::string& key
   std::vector<ConcurrentLoss> losses;
   std::string cursor;
   do {
-    node.node().conflicts(keyspace, cursor, limits::scan_page_keys_max, [&](const Result<LossPage>& page) {
+    node.admin().conflicts(keyspace, cursor, limits::scan_page_keys_max, [&](const Result<LossPage>& page) {
       ASSERT(page.has_value());
       losses.insert(losses.end(), page->losses.begin(), page->losses.end());
       cursor = page->next;

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/limits.h"
+#include "cp/replica.h"
 #include "cp/storage/space.h"
 #include "wire/keys.h"
 #include "wire/records.h"
@@ -41,13 +42,14 @@ void Observer::look() {
     if (!node.is_up()) continue;
     const std::pair now(node.life(), node.executor().tasks_begun());
     if (std::exchange(looked_[id], now) == now) continue;
-    node.node().visit([&](const Replica& replica) {
-      if (const auto* group = dynamic_cast<const cp::CpReplica*>(&replica)) look_at(id, group->standing());
-    });
+    node.visit([&](const Replica& replica) { look_at(id, replica); });
   }
 }
 
-void Observer::look_at(NodeId id, const cp::CpReplica::Standing& replica) {
+void Observer::look_at(NodeId id, const Replica& any) {
+  const auto* group = dynamic_cast<const cp::CpReplica*>(&any);
+  if (group == nullptr) return;
+  const cp::CpReplica::Standing replica = group->standing();
   const PartitionId partition = replica.partition;
   Term& highest = terms_[partition];
   highest = std::max(highest, replica.term);

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "chaos/sim/cluster.h"
-#include "cp/replica.h"
 
 namespace rift::chaos::run {
 
@@ -47,7 +46,7 @@ class Observer {
   };
   void look_again();
   void compare_logs_again();
-  void look_at(NodeId id, const cp::CpReplica::Standing& replica);
+  void look_at(NodeId id, const Replica& any);
   void compare_log(NodeId id, const ReplicaStatus& replica);
   void say(const std::string& rule, std::string sentence);
 

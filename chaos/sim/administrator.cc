@@ -22,7 +22,7 @@ void Administrator::attempt(const std::shared_ptr<Pending>& pending) {
     if (pending->attempts == number) attempt(pending);
   };
   auto nodes = candidates_();
-  std::erase_if(nodes, [this](NodeId id) { return !cluster_.node(id).is_up() || !cluster_.node(id).node().ready(); });
+  std::erase_if(nodes, [this](NodeId id) { return !cluster_.node(id).is_up() || !cluster_.node(id).is_ready(); });
   if (nodes.empty()) return after(retry_delay, retry);
   after(answer_timeout, retry);
   SimNode& asked = cluster_.node(nodes[cluster_.world().random().below(nodes.size())]);
@@ -30,7 +30,7 @@ void Administrator::attempt(const std::shared_ptr<Pending>& pending) {
     // The node was paused, and another one has carried out the verb since. To repeat it now could
     // undo later changes.
     if (pending->is_done) return;
-    pending->verb(asked.node(), [this, pending, retry](const Result<topology::Catalog>& result) {
+    pending->verb(asked.admin(), [this, pending, retry](const Result<topology::Catalog>& result) {
       // An earlier attempt, whose answer was lost, may have succeeded.
       if (result || result.error().code == Code::already_exists) return end(pending);
       last_refusal_ = result.error().detail;
@@ -59,7 +59,7 @@ void Administrator::set_copies(const std::string& keyspace, std::uint32_t copies
 
 void Administrator::bring_in(MemberChange::Kind kind, NodeId id, Then then) {
   SimNode& node = cluster_.node(id);
-  if (!node.is_up() || !node.node().ready()) {
+  if (!node.is_up() || !node.is_ready()) {
     ++open_;
     return after(retry_delay, [this, kind, id, then = std::move(then)] {
       --open_;
@@ -71,7 +71,7 @@ void Administrator::bring_in(MemberChange::Kind kind, NodeId id, Then then) {
   request.member.client_address = SimNetwork::address_of(id);
   request.member.peer_address = SimNetwork::address_of(id);
   // Answers before it returns.
-  node.node().identity([&request](const Result<NodeIdentity>& identity) {
+  node.admin().identity([&request](const Result<NodeIdentity>& identity) {
     request.member.disk = MUST(identity).disk;
     request.member.region = identity->region;
   });
@@ -89,10 +89,10 @@ void Administrator::join(NodeId id, const std::shared_ptr<Pending>& pending) {
   };
   SimNode& node = cluster_.node(id);
   const auto map = cluster_.catalog();
-  if (!node.is_up() || !node.node().ready() || !map || map->member(id) == nullptr) return after(retry_delay, retry);
+  if (!node.is_up() || !node.is_ready() || !map || map->member(id) == nullptr) return after(retry_delay, retry);
   after(answer_timeout, retry);
   node.executor().post([this, &node, map = *map, pending, retry] {
-    node.node().join(map, [this, pending, retry](const Result<void>& result) {
+    node.admin().join(map, [this, pending, retry](const Result<void>& result) {
       if (result) return end(pending);  // possibly not the latest attempt
       after(retry_delay, retry);
     });

@@ -63,14 +63,14 @@ Result<void> Cluster::found() {
   if (!wait(
           [&] {
             return std::all_of(nodes_.begin(), nodes_.end(),
-                               [](const auto& entry) { return entry.second->node().ready(); });
+                               [](const auto& entry) { return entry.second->is_ready(); });
           },
           start_timeout)) {
     return fail(Code::timeout, "the simulated nodes did not start");
   }
   std::vector<topology::Member> members;
   for (auto& [id, node] : nodes_) {
-    node->node().identity([&members, id = id](Result<NodeIdentity> identity) {
+    node->admin().identity([&members, id = id](Result<NodeIdentity> identity) {
       members.push_back(topology::Member{.node = id,
                                          .client_address = SimNetwork::address_of(id),
                                          .peer_address = SimNetwork::address_of(id),
@@ -84,7 +84,7 @@ Result<void> Cluster::found() {
   std::optional<Error> refused;
   for (auto& [id, node] : nodes_) {
     node->executor().post([&node = *node, first, &founded, &refused] {
-      node.node().found(first, [&](Result<void> done) {
+      node.admin().found(first, [&](Result<void> done) {
         if (!done) refused = done.error();
         ++founded;
       });
@@ -92,7 +92,7 @@ Result<void> Cluster::found() {
   }
   if (!wait([&] { return founded == nodes_.size(); }, start_timeout))
     return fail(Code::timeout, "the cluster bootstrap timed out");
-  if (refused) return tl::unexpected<Error>(*refused);
+  if (refused) return Failed(*refused);
   if (!wait([&] { return leader_of("_system").has_value(); }, start_timeout))
     return fail(Code::timeout, "_system elected no leader");
   return {};
@@ -101,7 +101,7 @@ Result<void> Cluster::found() {
 Result<void> Cluster::create_keyspace(const topology::KeyspaceSpec& spec) {
   auto outcome = std::make_shared<std::optional<Result<topology::Catalog>>>();
   nodes_.begin()->second->executor().post([this, spec, outcome] {
-    nodes_.begin()->second->node().create_keyspace(
+    nodes_.begin()->second->admin().create_keyspace(
         spec, [outcome](Result<topology::Catalog> done) { *outcome = std::move(done); });
   });
   if (!wait([&] { return outcome->has_value(); }, start_timeout))
@@ -110,7 +110,7 @@ Result<void> Cluster::create_keyspace(const topology::KeyspaceSpec& spec) {
   if (!**outcome && !took_no_effect((**outcome).error().code)) {
     if (const auto map = catalog(); map && map->find(spec.name) != nullptr) **outcome = *map;
   }
-  if (!**outcome) return tl::unexpected<Error>((**outcome).error());
+  if (!**outcome) return Failed((**outcome).error());
   const topology::Keyspace keyspace = *(**outcome)->find(spec.name);
   const auto everywhere = [&] {
     return std::all_of(nodes_.begin(), nodes_.end(),
@@ -145,7 +145,7 @@ Result<void> Cluster::restart(NodeId id) { return node(id).start(); }
 NodeStatus Cluster::status(NodeId id) {
   NodeStatus result;
   if (node(id).is_up()) {
-    node(id).node().status([&](Result<NodeStatus> status) { result = std::move(*status); });
+    node(id).admin().status([&](Result<NodeStatus> status) { result = std::move(*status); });
   }
   return result;
 }
@@ -154,7 +154,7 @@ std::optional<topology::Catalog> Cluster::catalog() {
   std::optional<topology::Catalog> newest;
   for (auto& [id, sim_node] : nodes_) {
     if (!sim_node->is_up()) continue;
-    sim_node->node().catalog([&](const Result<topology::Catalog>& known) {
+    sim_node->admin().catalog([&](const Result<topology::Catalog>& known) {
       if (known && (!newest || known->epoch > newest->epoch)) newest = *known;
     });
   }
@@ -199,7 +199,7 @@ std::optional<std::vector<InspectedKey>> Cluster::inspect(NodeId id, const std::
   bool complete = false;
   while (!complete) {
     bool failed = false;
-    node(id).node().inspect(keyspace, cursor, limits::scan_page_keys_max, [&](Result<InspectPage> page) {
+    node(id).admin().inspect(keyspace, cursor, limits::scan_page_keys_max, [&](Result<InspectPage> page) {
       failed = !page.has_value();
       if (failed) return;
       keys.insert(keys.end(), page->keys.begin(), page->keys.end());

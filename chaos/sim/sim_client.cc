@@ -98,7 +98,7 @@ void SimClient::send(caller::Send one) {
     link.open.clear();
     node.executor().post([this, target, life] {
       SimNode& up = *nodes_.at(target);
-      up.node().attach(options_.sink, std::make_unique<Sink>(*this, target, life, up.fuse()));
+      up.requests().attach(options_.sink, std::make_unique<Sink>(*this, target, life, up.fuse()));
     });
   }
   link.open.insert(id);
@@ -108,7 +108,7 @@ void SimClient::send(caller::Send one) {
     up.executor().post([this, target, request = std::move(request)]() mutable {
       std::vector<Request> batch;
       batch.push_back(std::move(request));
-      nodes_.at(target)->node().submit(options_.sink, std::move(batch));
+      nodes_.at(target)->requests().submit(options_.sink, std::move(batch));
     });
   });
 }
@@ -130,7 +130,7 @@ void SimClient::fetch_map() {
     map_source_ = id;
     if (!node->is_up() || (options_.pinned != NodeId() && id != options_.pinned)) continue;
     node->executor().post([this, id = id] {
-      nodes_.at(id)->node().catalog([this](Result<topology::Catalog> catalog) {
+      nodes_.at(id)->admin().catalog([this](Result<topology::Catalog> catalog) {
         std::shared_ptr<const topology::Catalog> map;
         if (catalog) map = std::make_shared<const topology::Catalog>(std::move(*catalog));
         world_.after(delay(), [this, map] {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/assert.h"
+#include "node/node.h"
 
 namespace rift::chaos::sim {
 namespace {
@@ -39,6 +40,13 @@ SimNode::SimNode(World& world, SimNetwork& network, const Options& options)
       log_(std::make_unique<NarratedLog>(world, options.id)) {
   disk_.observe_tombstones([this](env::Table table, std::size_t rows) { charge_for_tombstones(table, rows); });
 }
+
+SimNode::~SimNode() = default;
+
+bool SimNode::is_ready() const { return node_->ready(); }
+Admin& SimNode::admin() { return *node_; }
+RequestHandler& SimNode::requests() { return *node_; }
+void SimNode::visit(const std::function<void(const Replica&)>& look) const { node_->visit(look); }
 
 void SimNode::charge_for_tombstones(env::Table table, std::size_t rows) {
   if (executor_ == nullptr || executor_->task_number() == 0) return;  // a judge reads, not the node

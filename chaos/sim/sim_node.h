@@ -6,13 +6,24 @@
 #include <memory>
 #include <optional>
 
+#include "ap/tuning.h"
 #include "base/log.h"
 #include "chaos/sim/fuse.h"
 #include "chaos/sim/sim_disk.h"
 #include "chaos/sim/sim_executor.h"
 #include "chaos/sim/sim_network.h"
 #include "chaos/sim/sim_shards.h"
-#include "node/node.h"
+#include "cp/tuning.h"
+#include "kv/admin.h"
+#include "kv/request_handler.h"
+#include "wire/protocol.h"
+
+namespace rift {
+class Replica;
+}
+namespace rift::node {
+class Node;
+}
 
 namespace rift::chaos::sim {
 
@@ -30,6 +41,7 @@ class SimNode {
     std::uint32_t protocol = wire::protocol_newest;
   };
   SimNode(World& world, SimNetwork& network, const Options& options);
+  ~SimNode();
 
   // Call this on a node that is down. After an error, call crash() before the next start().
   Result<void> start();
@@ -56,8 +68,11 @@ class SimNode {
   NodeId id() const { return options_.id; }
   std::uint64_t life() const { return life_; }  // number of the latest incarnation
   Time wiped_at() const { return wiped_at_; }   // zero: it has its first disk
-  // node() and executor() exist only between start() and crash().
-  node::Node& node() { return *node_; }
+  // From here to executor(), call only between start() and crash().
+  bool is_ready() const;
+  Admin& admin();
+  RequestHandler& requests();
+  void visit(const std::function<void(const Replica&)>& look) const;
   SimExecutor& executor() { return *executor_; }
   SimDisk& disk() { return disk_; }
   Fuse& fuse() { return fuse_; }

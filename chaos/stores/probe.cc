@@ -50,7 +50,7 @@ class Probe {
   }
 
  private:
-  tl::unexpected<Error> failed(std::string_view what) const {
+  Failed failed(std::string_view what) const {
     return rift::fail(Code::not_ready,
                       fmt::format("{} at level {} before any fault: {}", what, level_, error_.value_or("")));
   }

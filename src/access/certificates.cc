@@ -35,7 +35,7 @@ using Key = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
 using Certificate = std::unique_ptr<X509, Freed<X509_free>>;
 using Chain = std::unique_ptr<STACK_OF(X509), Freed<free_chain>>;
 
-tl::unexpected<Error> openssl_failed() {
+Failed openssl_failed() {
   const char* reason = ERR_reason_error_string(ERR_get_error());
   ERR_clear_error();
   return fail(Code::io,

@@ -43,7 +43,7 @@ bool is_worth_another_node(Code code) { return code == Code::unreachable || code
 
 // An earlier step has taken effect, so the outcome of the whole command is neither done nor not
 // done.
-tl::unexpected<Error> half_done(std::string done, const Error& error, const std::string& finish) {
+Failed half_done(std::string done, const Error& error, const std::string& finish) {
   return rift::fail(Code::timeout, fmt::format("{}, but {}; {}", std::move(done), error.detail, finish));
 }
 

@@ -30,7 +30,7 @@ Result<Rebalancing> rebalance(const topology::Catalog& map, const RebalanceReque
         result.skipped[name] = error.detail;
         continue;
       }
-      if (result.moves.empty()) return tl::unexpected<Error>(error);
+      if (result.moves.empty()) return Failed(error);
       return rift::fail(
           Code::timeout,
           fmt::format("some keyspaces were already changed, but keyspace {} failed: {}; repeat the command", name,

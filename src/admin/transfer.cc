@@ -61,7 +61,7 @@ Result<topology::Catalog> Members::transfer(const std::string& which, NodeId to)
   while (true) {
     const std::size_t begun_before = begun.size();
     auto seen = survey();
-    const auto led = seen ? ask_leaders(*seen, which, to, begun) : tl::unexpected<Error>(seen.error());
+    const auto led = seen ? ask_leaders(*seen, which, to, begun) : Failed(seen.error());
     if (led) return std::move(seen->catalog);
 
     const auto now = std::chrono::steady_clock::now();
@@ -71,7 +71,7 @@ Result<topology::Catalog> Members::transfer(const std::string& which, NodeId to)
       std::this_thread::sleep_for(transfer_poll_period);
       continue;
     }
-    if (begun.empty()) return tl::unexpected<Error>(led.error());
+    if (begun.empty()) return Failed(led.error());
     return rift::fail(Code::timeout,
                       fmt::format("the transfer has started, but {}; `rift why-leader {}` shows the current leader",
                                   led.error().detail, which));

@@ -200,7 +200,7 @@ void PipeCall::take(v1::PipeRequest& batch) {
 bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<Request>& requests) {
   auto request = rpc::to_request(RequestId(id), operation);
   if (const auto admitted = request ? admit(owner_.gate(), caller_, *request) : Result<void>(); !admitted)
-    request = tl::unexpected(admitted.error());
+    request = Failed(admitted.error());
   const bool is_watch = request && request->verb == Verb::watch;
   const std::size_t bytes = request ? weight_in_flight(*request) : 0;
   // The client could not tell the answers of two operations with one id apart.
@@ -220,7 +220,7 @@ bool PipeCall::take_one(std::uint64_t id, v1::Operation& operation, std::vector<
         fail(Code::overloaded, fmt::format("too many watches: {} are already open on this stream", open_watches_));
   }
   auto place = request ? reserve_answer(*owner_.context().answers, *request) : AnswerReservation();
-  if (!place) request = tl::unexpected(place.error());
+  if (!place) request = Failed(place.error());
   if (!request) {
     open_.erase(id);
     reply(rift::refuse(RequestId(id), request.error().code, std::move(request.error().detail)));

@@ -102,7 +102,7 @@ Result<OwnerDumps> open_owners(const topology::Catalog& catalog, const topology:
   for (const NodeId owner : topology::holders_of(partition)) {
     auto dump = begun.contains(owner) ? Result<std::shared_ptr<NodeDump>>(begun.at(owner))
                                       : NodeDump::begin(catalog, owner, request, nodes);
-    if (!dump && dump.error().code == Code::denied) return tl::unexpected(dump.error());
+    if (!dump && dump.error().code == Code::denied) return Failed(dump.error());
     const bool may_know_more =
         dump ? (*dump)->placement() > partition.placement : dump.error().code == Code::wrong_node;
     if (dump) begun[owner] = *dump;

@@ -80,11 +80,10 @@ Result<std::shared_ptr<NodeDump>> begin_current_dump(Nodes& nodes, const topolog
     if (dump && has_reached((*dump)->page(), barrier)) return dump;
     if (!first_error) first_error = dump ? Error{Code::not_ready, to_string(node) + " lags behind"} : dump.error();
   }
-  return tl::unexpected(*first_error);
+  return Failed(*first_error);
 }
 
-tl::unexpected<Error> failure_in(const topology::Keyspace& keyspace, const topology::Partition& partition,
-                                 const Error& error) {
+Failed failure_in(const topology::Keyspace& keyspace, const topology::Partition& partition, const Error& error) {
   return fail(error.code, fmt::format("{}: {}", topology::partition_name(keyspace, partition), error.detail));
 }
 

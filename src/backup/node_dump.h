@@ -49,8 +49,7 @@ Result<std::shared_ptr<NodeDump>> begin_current_dump(Nodes& nodes, const topolog
                                                      DumpAction action = DumpAction::read);
 
 // Puts the partition's name before the detail.
-tl::unexpected<Error> failure_in(const topology::Keyspace& keyspace, const topology::Partition& partition,
-                                 const Error& error);
+Failed failure_in(const topology::Keyspace& keyspace, const topology::Partition& partition, const Error& error);
 // Says what DumpPosition::write_intent waits for.
 Error open_intent_error(const topology::Keyspace& keyspace, const DumpPosition& position);
 

@@ -87,7 +87,7 @@ class TornSearch {
       evidence.first = oldest;
       report_.truncated.push_back(evidence.name);
     }
-    if (has_intent_up_to(begun, position)) return tl::unexpected(open_intent_error(keyspace_, position));
+    if (has_intent_up_to(begun, position)) return Failed(open_intent_error(keyspace_, position));
     return {};
   }
 

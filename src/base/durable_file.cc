@@ -15,7 +15,7 @@
 namespace rift {
 namespace {
 
-tl::unexpected<Error> cannot_write(const std::string& path) {
+Failed cannot_write(const std::string& path) {
   return fail(Code::io, fmt::format("cannot write {}: {}", path, std::strerror(errno)));
 }
 

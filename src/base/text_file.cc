@@ -222,11 +222,11 @@ Result<void> TextFile::check(std::string_view text) const {
   return {};
 }
 
-tl::unexpected<Error> TextFile::refuse(std::string_view why, Code code) const {
+Failed TextFile::refuse(std::string_view why, Code code) const {
   return fail(code, fmt::format("{}:{}: {}", name_, lines_, why));
 }
 
-tl::unexpected<Error> TextFile::unreadable() const {
+Failed TextFile::unreadable() const {
   return fail(Code::invalid, fmt::format("cannot read {}: {}", name_, std::strerror(errno)));
 }
 

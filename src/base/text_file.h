@@ -46,7 +46,7 @@ class TextFile {
   const std::string& name() const { return name_; }
   std::uint64_t lines() const { return lines_; }  // read since the beginning
   // Returns the error "stock.csv:12: why" for the line that was read last.
-  tl::unexpected<Error> refuse(std::string_view why, Code code = Code::invalid) const;
+  Failed refuse(std::string_view why, Code code = Code::invalid) const;
 
  private:
   struct Close {
@@ -60,7 +60,7 @@ class TextFile {
   Result<void> find_line_end();
   bool has_block();
   Result<void> check(std::string_view text) const;
-  tl::unexpected<Error> unreadable() const;
+  Failed unreadable() const;
 
   Options options_;
   std::string name_;

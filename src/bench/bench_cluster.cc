@@ -61,7 +61,7 @@ Result<void> prepare_keyspace(const BenchOptions& options) {
   auto catalog = admin.create_keyspace(spec);
   const bool is_new = catalog.has_value();
   if (!catalog && catalog.error().code == Code::already_exists) catalog = admin.catalog();
-  if (!catalog) return tl::unexpected<Error>(catalog.error());
+  if (!catalog) return Failed(catalog.error());
   const topology::Keyspace* keyspace = catalog->find(options.keyspace);
   if (keyspace != nullptr && keyspace->mode != options.mode) {
     return fail(Code::invalid,

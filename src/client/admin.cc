@@ -48,7 +48,7 @@ class AdminClient::Impl {
     grpc::ClientContext context;
     TRY(prepare(context, elapsed));
     const grpc::Status status = (on.*method)(&context, request, &answer);
-    if (!status.ok()) return tl::unexpected<Error>(client::to_read_error(status));
+    if (!status.ok()) return Failed(client::to_read_error(status));
     return {};
   }
 
@@ -63,7 +63,7 @@ class AdminClient::Impl {
     grpc::ClientContext context;
     TRY(prepare(context, steady_now() - begun));
     const grpc::Status status = (*stub.*method)(&context, request, &answer);
-    if (!status.ok()) return tl::unexpected<Error>(client::to_error(status));
+    if (!status.ok()) return Failed(client::to_error(status));
     return {};
   }
 
@@ -87,7 +87,7 @@ class AdminClient::Impl {
 
  private:
   Result<void> prepare(grpc::ClientContext& context, Duration elapsed) const {
-    if (!dialer) return tl::unexpected<Error>(dialer.error());
+    if (!dialer) return Failed(dialer.error());
     dialer->authorize(context, address_);
     context.set_deadline(std::chrono::system_clock::now() +
                          std::chrono::duration_cast<std::chrono::microseconds>(deadline_ - elapsed));
@@ -105,7 +105,7 @@ AdminClient::AdminClient(AdminClient&&) noexcept = default;
 AdminClient& AdminClient::operator=(AdminClient&&) noexcept = default;
 
 Result<void> AdminClient::wait_until_reachable(Duration limit) {
-  if (!impl_->dialer) return tl::unexpected<Error>(impl_->dialer.error());
+  if (!impl_->dialer) return Failed(impl_->dialer.error());
   const auto until =
       std::chrono::system_clock::now() + std::chrono::duration_cast<std::chrono::microseconds>(client::bounded(limit));
   if (impl_->channel->WaitForConnected(until)) return {};

@@ -46,7 +46,7 @@ void MapFetch::cancel() {
 void MapFetch::finished(bool) {
   const auto call = std::move(call_);
   v1::CatalogResponse& answer = call->answer;
-  if (!call->status.ok()) return done_(tl::unexpected<Error>(to_read_error(call->status)), map_age_unknown, NodeId());
+  if (!call->status.ok()) return done_(Failed(to_read_error(call->status)), map_age_unknown, NodeId());
   keep_known_parts(*answer.mutable_catalog());
   // Earlier releases do not name themselves, but the cluster may get regions later.
   for (const v1::Member& member : answer.catalog().members()) {

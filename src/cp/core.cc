@@ -44,7 +44,7 @@ Result<void> Core::propose_internal(const wire::Command& command, Round& round) 
   const raft::Proposal proposal{.payload = wire::encode_commands(std::span(&command, 1)),
                                 .log_time = log_clock.at(round.context.now)};
   const auto proposed = raft.propose(std::span(&proposal, 1), round.context);
-  if (!proposed && !took_no_effect(proposed.error().code)) return tl::unexpected(proposed.error());
+  if (!proposed && !took_no_effect(proposed.error().code)) return Failed(proposed.error());
   return {};
 }
 

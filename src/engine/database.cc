@@ -56,7 +56,7 @@ struct StoredTable {
     std::string value;
     const auto status = database.db->Get(read, database.family(table), key, &value);
     if (status.IsNotFound()) return std::optional<Bytes>();
-    if (!status.ok()) return tl::unexpected(to_error(status, "cannot read a record"));
+    if (!status.ok()) return Failed(to_error(status, "cannot read a record"));
     return std::optional<Bytes>(Bytes(std::move(value)));
   }
 };

@@ -105,7 +105,7 @@ Result<void> open_database(const Options& options, Database& database, std::uint
   }
   families.emplace_back(journal_name, journal_options(options));
   const auto opened = open_rocksdb({db_options, options.path, families}, database.handles, database.db);
-  if (!opened.ok()) return tl::unexpected(to_error(opened, "store " + options.path + " cannot be opened"));
+  if (!opened.ok()) return Failed(to_error(opened, "store " + options.path + " cannot be opened"));
   rocksdb::DB* const raw = database.db.get();
 
   std::string stored;
@@ -170,7 +170,7 @@ Result<void> write_losses(const std::vector<Options::DataLossRecord>& records, s
   rocksdb::WriteOptions synced;
   synced.sync = true;
   const auto status = database.db->Write(synced, &batch);
-  if (!status.ok()) return tl::unexpected(to_error(status, "cannot record that the store has lost writes"));
+  if (!status.ok()) return Failed(to_error(status, "cannot record that the store has lost writes"));
   database.journal.commit(rows);
   return {};
 }
@@ -204,7 +204,7 @@ class RocksEngine::Impl {
         disk_(DiskThread::Options{.sync_log = [db = database_->db.get()]() -> Result<void> {
                                     const auto status = db->SyncWAL();
                                     if (!status.ok())
-                                      return tl::unexpected(to_error(status, "cannot sync the write-ahead log"));
+                                      return Failed(to_error(status, "cannot sync the write-ahead log"));
                                     return {};
                                   },
                                   .applied = applied_,
@@ -321,7 +321,7 @@ class RocksEngine::Impl {
     if (!status.ok()) {
       Error error = to_error(status, "a write to the store failed");
       database_->failure.report(error);
-      return tl::unexpected(std::move(error));
+      return Failed(std::move(error));
     }
     applied_.store(next_number(), std::memory_order_release);
     bytes_since_look_ += planned.bytes();

@@ -88,7 +88,7 @@ Result<std::vector<std::string>> known_families(const Options& options) {
   if (!status.ok()) {
     Error error = to_error(status, "store " + options.path + " cannot be read");
     error.detail += std::string("; ") + advice;
-    return tl::unexpected(error);
+    return Failed(error);
   }
   for (const auto& name : found) {
     bool known = name == rocksdb::kDefaultColumnFamilyName || name == journal_name;
@@ -172,14 +172,13 @@ Result<Findings> inspect(const Options& options, std::uint64_t recorded) {
   if (!opened.ok()) {
     Error error = to_error(opened, where + " cannot be read");
     error.detail += std::string("; ") + advice;
-    return tl::unexpected(error);
+    return Failed(error);
   }
   std::string stored;
   const auto read = db->Get(rocksdb::ReadOptions(), db->DefaultColumnFamily(), marker_key, &stored);
   for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
   TRY(check_blob_files(*db, options.path));
-  if (!read.ok() && !read.IsNotFound())
-    return tl::unexpected(to_error(read, where + ": cannot read the last batch number"));
+  if (!read.ok() && !read.IsNotFound()) return Failed(to_error(read, where + ": cannot read the last batch number"));
   const auto flushed = read.ok() ? decode_marker(stored) : Marker{};
   if (!flushed) return fail(Code::corruption, where + " has an unreadable batch number; " + advice);
 

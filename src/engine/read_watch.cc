@@ -120,8 +120,8 @@ ReadWatch::~ReadWatch() {
 }
 
 Result<void> ReadWatch::check(const rocksdb::Iterator& records) const {
-  if (failure_) return tl::unexpected(*failure_);
-  if (!records.status().ok()) return tl::unexpected(to_error(records.status(), "a read failed"));
+  if (failure_) return Failed(*failure_);
+  if (!records.status().ok()) return Failed(to_error(records.status(), "a read failed"));
   return {};
 }
 

@@ -24,7 +24,7 @@ constexpr const char* damaged_name = "damaged";
 constexpr std::size_t gaps_max = 10'000;
 
 Result<void> check(const rocksdb::Status& status, const std::string& what) {
-  if (!status.ok()) return tl::unexpected(to_error(status, what));
+  if (!status.ok()) return Failed(to_error(status, what));
   return {};
 }
 
@@ -183,7 +183,7 @@ class DamagedTable {
     }
     const auto read = watch.check(*records);
     if (read) return true;
-    if (read.error().code != Code::corruption) return tl::unexpected(read.error());
+    if (read.error().code != Code::corruption) return Failed(read.error());
     damaged_files_.insert(watch.files().begin(), watch.files().end());
     return false;
   }

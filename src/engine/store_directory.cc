@@ -78,7 +78,7 @@ Result<void> StoreDirectory::rely_on(const std::string& name) {
   auto opened = identify(file, path_ + "/" + name);
   if (!opened) {
     ::close(file);
-    return tl::unexpected(opened.error());
+    return Failed(opened.error());
   }
   drop(name);
   const Lock lock(mutex_);

@@ -95,10 +95,10 @@ Result<Slot> newest(int file, const std::string& path) {
 Result<std::optional<DurableMark>> SyncRecord::read(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0 && errno == ENOENT) return std::optional<DurableMark>();
-  if (file < 0) return tl::unexpected(io_error("open", path));
+  if (file < 0) return Failed(io_error("open", path));
   const auto slot = newest(file, path);
   ::close(file);
-  if (!slot) return tl::unexpected(slot.error());
+  if (!slot) return Failed(slot.error());
   return std::optional<DurableMark>(slot->mark);
 }
 
@@ -109,16 +109,16 @@ Result<std::unique_ptr<SyncRecord>> SyncRecord::open(const std::string& path, Di
     // record.
     const std::string draft = path + ".new";
     const int file = ::open(draft.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (file < 0) return tl::unexpected(io_error("create", draft));
+    if (file < 0) return Failed(io_error("create", draft));
     const std::string bytes = encode(Slot{});
     const bool written = ::pwrite(file, bytes.data(), bytes.size(), slots[0]) == static_cast<ssize_t>(bytes.size()) &&
                          ::ftruncate(file, file_bytes) == 0 && ::fsync(file) == 0;
     ::close(file);
-    if (!written || ::rename(draft.c_str(), path.c_str()) != 0) return tl::unexpected(io_error("write", draft));
+    if (!written || ::rename(draft.c_str(), path.c_str()) != 0) return Failed(io_error("write", draft));
     TRY(sync_directory(path.substr(0, path.rfind('/'))));
   }
   const int file = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
-  if (file < 0) return tl::unexpected(io_error("open", path));
+  if (file < 0) return Failed(io_error("open", path));
   // Allocate both slots at once: on a full disk, a slot without a block could not be written. If
   // this fails, write() will report it.
   (void)::posix_fallocate(file, 0, file_bytes);
@@ -141,9 +141,9 @@ Result<void> SyncRecord::write(const DurableMark& mark) {
 Result<void> SyncRecord::write_slot(const DurableMark& mark) {
   const std::string bytes = encode(Slot{.sequence = sequence_, .mark = mark});
   if (::pwrite(file_, bytes.data(), bytes.size(), slots[sequence_ % 2]) != static_cast<ssize_t>(bytes.size())) {
-    return tl::unexpected(io_error("write", path_));
+    return Failed(io_error("write", path_));
   }
-  if (!sync_data(file_, path_, faults_)) return tl::unexpected(io_error("sync", path_));
+  if (!sync_data(file_, path_, faults_)) return Failed(io_error("sync", path_));
   return {};
 }
 

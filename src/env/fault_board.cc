@@ -49,30 +49,30 @@ Result<FaultBoard::Fields*> FaultBoard::map(int file, int protection, const std:
   static_assert(std::atomic<std::int64_t>::is_always_lock_free && std::atomic<std::uint32_t>::is_always_lock_free);
   static_assert(sizeof(Fields) == 40);
   void* const mapped = ::mmap(nullptr, sizeof(Fields), protection, MAP_SHARED, file, 0);
-  if (mapped == MAP_FAILED) return tl::unexpected(io_error("map", path));
+  if (mapped == MAP_FAILED) return Failed(io_error("map", path));
   return static_cast<Fields*>(mapped);
 }
 
 Result<std::unique_ptr<FaultBoard>> FaultBoard::create(const std::string& path) {
   const File file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666));
-  if (file.descriptor < 0) return tl::unexpected(io_error("create", path));
+  if (file.descriptor < 0) return Failed(io_error("create", path));
   std::uint64_t magic = 0;
   const ssize_t found = ::pread(file.descriptor, &magic, sizeof magic, 0);
-  if (found < 0) return tl::unexpected(io_error("read", path));
+  if (found < 0) return Failed(io_error("read", path));
   if (found != 0 && magic != board_magic)
     return fail(Code::invalid, path + " exists and is not a fault injection file");
   // Written, not mapped: on a full disk, the first access to a page without a block is a SIGBUS.
   const Fields fresh;
   if (::pwrite(file.descriptor, &fresh, sizeof fresh, 0) != static_cast<ssize_t>(sizeof fresh))
-    return tl::unexpected(io_error("write", path));
+    return Failed(io_error("write", path));
   return std::unique_ptr<FaultBoard>(new FaultBoard(*TRY(map(file.descriptor, PROT_READ | PROT_WRITE, path))));
 }
 
 Result<std::unique_ptr<const FaultBoard>> FaultBoard::open(const std::string& path) {
   const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.descriptor < 0) return tl::unexpected(io_error("open", path));
+  if (file.descriptor < 0) return Failed(io_error("open", path));
   struct stat info {};
-  if (::fstat(file.descriptor, &info) != 0) return tl::unexpected(io_error("read", path));
+  if (::fstat(file.descriptor, &info) != 0) return Failed(io_error("read", path));
   if (info.st_size < static_cast<off_t>(sizeof(Fields)))
     return fail(Code::invalid, path + " is not a fault injection file");
   std::unique_ptr<const FaultBoard> board(new FaultBoard(*TRY(map(file.descriptor, PROT_READ, path))));

@@ -64,7 +64,7 @@ class LineReader {
   }
 
  private:
-  static tl::unexpected<Error> wrong(std::string what) { return rift::fail(Code::invalid, std::move(what)); }
+  static Failed wrong(std::string what) { return rift::fail(Code::invalid, std::move(what)); }
 
   bool member(std::string_view key) {
     Operation& op = line_.op;

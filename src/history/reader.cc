@@ -16,7 +16,7 @@ using Shape = Datum::Shape;
 
 constexpr std::size_t line_bytes_max = std::size_t{8} * 1024 * 1024;
 
-tl::unexpected<Error> refuse(std::string why) { return rift::fail(Code::invalid, std::move(why)); }
+Failed refuse(std::string why) { return rift::fail(Code::invalid, std::move(why)); }
 
 Result<Kind> kind_of(const Line& line) {
   if (const auto kind = parse_kind(line.f)) return *kind;

@@ -95,7 +95,7 @@ Result<void> Run::load(const Item& item) {
     draft.put(item.key, Type::set, std::move(members));
   }
   if (merge == Merge::set || values.size() == 1 || job.writes) return {};
-  return tl::unexpected(unsupported(fmt::format(
+  return Failed(unsupported(fmt::format(
       "{} has {} siblings (concurrent values), which Redis commands cannot return; read them with `rift get` or an SDK",
       in_quotes(item.key), values.size())));
 }
@@ -164,13 +164,13 @@ Result<void> check_for_ap(const Invocation& invocation, const topology::Keyspace
     Error refusal = needs_agreement(name == "set" ? "set nx|xx|get|keepttl" : name, keyspace);
     if (name == "set" || name == "mset" || name.ends_with("expire"))
       refusal.detail += "; an ap keyspace supports only an unconditional SET of one key, optionally with EX or PX";
-    return tl::unexpected(std::move(refusal));
+    return Failed(std::move(refusal));
   }
   const Merge needed = verb == Verb::increment                  ? Merge::counter
                        : verb == Verb::put || verb == Verb::del ? Merge::lww
                                                                 : Merge::set;
   if (keyspace.merge == needed || (verb == Verb::del && keyspace.merge != Merge::counter)) return {};
-  return tl::unexpected(unsupported(fmt::format(
+  return Failed(unsupported(fmt::format(
       "{} is not supported in {}, an ap keyspace with --merge {}; use a cp keyspace, or an ap keyspace with --merge {}",
       ascii_upper(name), keyspace.name, to_string(keyspace.merge), to_string(needed))));
 }

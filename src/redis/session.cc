@@ -88,7 +88,7 @@ void Session::advance() {
     }
     if (weight_ >= weight_max || has_much_to_read()) return;
     const auto admitted = admit_next();
-    const auto has_begun = admitted ? begin(*next_) : tl::unexpected(admitted.error());
+    const auto has_begun = admitted ? begin(*next_) : Failed(admitted.error());
     if (has_begun && !*has_begun) return;
     if (!has_begun) answer(Reply::error(has_begun.error().detail));
     ++shared_.commands;
@@ -184,7 +184,7 @@ Result<bool> Session::begin_job(Job job) {
   if (job.keys.empty() && run_without_keys(job, slot)) return true;
   const topology::Keyspace& chosen = *TRY(keyspace(job.writes ? access::Role::write : access::Role::read));
   if (chosen.mode == Mode::ap) {
-    if (job.is_exec) return tl::unexpected(needs_agreement("multi", chosen));
+    if (job.is_exec) return Failed(needs_agreement("multi", chosen));
     TRY(check_for_ap(job.invocations.front(), chosen));
     if (job.keys.size() == 1) slot.key = job.keys.front();
     if (must_wait(slot)) return false;

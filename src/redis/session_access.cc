@@ -93,7 +93,7 @@ Result<void> Session::log_in(ByteView user, ByteView password) {
   if (is_by_number) return {};
   const auto chosen = keyspace();
   if (chosen) return {};
-  if (chosen.error().code == Code::denied) return tl::unexpected(chosen.error());
+  if (chosen.error().code == Code::denied) return Failed(chosen.error());
   return fail(Code::invalid,
               "WRONGPASS the user name selects the keyspace, and there is no keyspace " + in_quotes(user));
 }

@@ -39,7 +39,7 @@ Result<void> Session::enqueue(const std::string& name, const Words& words) {
   if (!found && found.error().detail.starts_with("NOSCRIPT")) found = fixed(Reply::error(found.error().detail));
   Invocation invocation = TRY(std::move(found));
   const topology::Keyspace& chosen = *TRY(keyspace());
-  if (chosen.mode == Mode::ap) return tl::unexpected(needs_agreement("multi", chosen));
+  if (chosen.mode == Mode::ap) return Failed(needs_agreement("multi", chosen));
   Job& job = *transaction_.queued;
   if (job.invocations.size() == queued_commands_max || job.bytes + bytes_of(invocation.words) > command_bytes_max)
     return error(
@@ -75,7 +75,7 @@ Session::Answer Session::watch(const Words& words) {
   if (transaction_.queued) return error("WATCH inside MULTI is not allowed");
   const bool had_failed = std::exchange(transaction_.has_failed, true);
   const topology::Keyspace& chosen = *TRY(keyspace());
-  if (chosen.mode == Mode::ap) return tl::unexpected(needs_agreement("watch", chosen));
+  if (chosen.mode == Mode::ap) return Failed(needs_agreement("watch", chosen));
   if (!transaction_.watched.empty() && transaction_.watched_in != chosen.id)
     return error("this connection is already watching keys in another keyspace");
   if (transaction_.watched.size() + words.size() - 1 > limits::txn_operations_max)

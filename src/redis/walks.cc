@@ -104,7 +104,7 @@ Result<void> Walks::flush(const Order& order) {
   const bool has_mode =
       order.words.size() == 2 && (is_word(order.words[1], "sync") || is_word(order.words[1], "async"));
   if (order.words.size() > 1 && !has_mode) return syntax_error();
-  if (order.keyspace.mode == Mode::ap) return tl::unexpected(needs_agreement("flushdb", order.keyspace));
+  if (order.keyspace.mode == Mode::ap) return Failed(needs_agreement("flushdb", order.keyspace));
   flush_page(std::make_shared<Flush>(
                  Flush{.keyspace = order.keyspace.name, .left = order.keyspace.partitions, .done = order.done}),
              {});

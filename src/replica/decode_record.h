@@ -30,7 +30,7 @@ template <class Decode>
 Result<std::optional<DecodedBy<Decode>>> read_record(Turn& turn, env::Table table, ByteView key, Decode decode) {
   auto stored = turn.get(table, key);
   if (!stored && stored.error().code == Code::corruption) stored = turn.reread(table, key);
-  if (!stored) return tl::unexpected(stored.error());
+  if (!stored) return Failed(stored.error());
   if (!*stored) return std::optional<DecodedBy<Decode>>();
   return std::optional(TRY(decode_record(turn, table, key, **stored, decode)));
 }

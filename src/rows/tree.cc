@@ -110,7 +110,7 @@ Result<void> Tree::read(const Page& page, std::uint64_t begin, std::uint64_t end
   for (auto link = page.links.begin(); link != page.links.end() && end > 0; ++link) {
     if (begin < link->count) {
       const auto below = child(page, *link);
-      if (auto done = below ? read(**below, begin, end, out) : tl::unexpected(below.error()); !done) result = done;
+      if (auto done = below ? read(**below, begin, end, out) : Failed(below.error()); !done) result = done;
     }
     begin -= std::min(begin, link->count);
     end -= std::min(end, link->count);
@@ -159,7 +159,7 @@ Result<void> Tree::erase(Page& page, std::uint64_t begin, std::uint64_t end) {
       link->count = 0;
     } else if (begin < count) {
       const auto below = change(page, *link);
-      if (auto done = below ? erase(**below, begin, end) : tl::unexpected(below.error()); !done) result = done;
+      if (auto done = below ? erase(**below, begin, end) : Failed(below.error()); !done) result = done;
       if (below) describe_child(*link);
     }
     begin -= std::min(begin, count);

@@ -25,7 +25,7 @@ constexpr int vanished_after_s = 60;
 constexpr int probe_idle_s = 30;
 constexpr int probe_interval_s = 10;
 
-tl::unexpected<Error> failed(int reason) { return fail(Code::io, std::strerror(reason)); }
+Failed failed(int reason) { return fail(Code::io, std::strerror(reason)); }
 
 bool set(const Socket& socket, int level, int option, int value) {
   return ::setsockopt(socket.get(), level, option, &value, sizeof value) == 0;

@@ -21,7 +21,7 @@ constexpr std::size_t known_chains_max = 1024;
 
 std::string path_of(const Socket& file) { return "/proc/self/fd/" + std::to_string(file.get()); }
 
-tl::unexpected<Error> cannot_copy() {
+Failed cannot_copy() {
   return fail(Code::io,
               std::string("cannot pass the TLS files to gRPC through /proc/self/fd: ") + std::strerror(errno));
 }

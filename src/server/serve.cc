@@ -487,7 +487,7 @@ Result<std::optional<Start>> run(const Start& start, const sigset_t& signals) {
     process.transport->stop();
     process.reactor->stop();
     process.reactor->join();
-    return tl::unexpected(ready.error());
+    return Failed(ready.error());
   }
   const ReplySweeper sweeper(*process.replies);
   process.api->set_ready(true);

@@ -25,7 +25,7 @@ std::vector<std::shared_ptr<X509>> certificates_in(const std::string& pem) {
   return all;
 }
 
-tl::unexpected<Error> cannot_use(const char* what) {
+Failed cannot_use(const char* what) {
   const char* reason = ERR_reason_error_string(ERR_get_error());
   ERR_clear_error();
   return fail(Code::invalid,

@@ -14,7 +14,7 @@ namespace {
 // Far more than a full cluster needs, even while old connections linger.
 constexpr std::size_t connections_max = 4 * limits::members_max * env::lane_count;
 
-tl::unexpected<Error> cannot_listen(const std::string& address, const std::string& why) {
+Failed cannot_listen(const std::string& address, const std::string& why) {
   return fail(Code::io, "cannot listen for other nodes on " + address + ": " + why +
                             "; stop the process that uses the address, or change node.peer_listen");
 }

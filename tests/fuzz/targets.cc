@@ -140,7 +140,7 @@ topology::Catalog some_catalog() {
 // A map that an administrator's request has led to must be one that every node can read.
 bool changes(const auto& change, const auto& apply) {
   static const topology::Catalog before = some_catalog();
-  const auto after = change ? apply(before, *change) : tl::unexpected(change.error());
+  const auto after = change ? apply(before, *change) : Failed(change.error());
   ASSERT(!after || wire::decode_catalog(wire::encode(*after)) == *after);
   return after.has_value();
 }

@@ -64,8 +64,8 @@ TEST_F(AdministratorOfThree, ADropThatWaitedBehindACutSparesTheNextKeyspace) {
   std::optional<Result<topology::Catalog>> dropped;
   std::optional<Result<topology::Catalog>> created;
   world_.run_for(seconds(3));  // the others have a leader of `_system`
-  cluster_.node(alone).node().drop_keyspace("reborn", [&](auto result) { late = std::move(result); });
-  Admin& admin = cluster_.node(NodeId(2)).node();
+  cluster_.node(alone).admin().drop_keyspace("reborn", [&](auto result) { late = std::move(result); });
+  Admin& admin = cluster_.node(NodeId(2)).admin();
   admin.drop_keyspace("reborn", [&](auto result) {
     dropped = std::move(result);
     admin.create_keyspace(spec, [&](auto again) { created = std::move(again); });

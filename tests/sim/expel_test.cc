@@ -98,7 +98,7 @@ void add_a_node_behind_a_member(Offer offer) {
     topology::Catalog uncommitted = *cluster.catalog();
     uncommitted.epoch = MapEpoch(uncommitted.epoch.value() + 100);
     SimNode& behind = cluster.node(NodeId(3));
-    behind.executor().post([&behind, uncommitted] { behind.node().join(uncommitted, [](const Result<void>&) {}); });
+    behind.executor().post([&behind, uncommitted] { behind.admin().join(uncommitted, [](const Result<void>&) {}); });
   }
   cluster.add_node(NodeId(4));
   administrator.add(NodeId(4), [] {});

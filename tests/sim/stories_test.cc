@@ -302,8 +302,8 @@ class GivenUp : public Story {
   void give_up(NodeId lost, NodeId through) {
     const auto done = std::make_shared<bool>(false);
     cluster_.node(through).executor().post([this, lost, through, done] {
-      cluster_.node(through).node().recover({.epoch = cluster_.catalog()->epoch, .lost = {lost}, .survivors = {}},
-                                            [done](const Result<topology::Catalog>& map) { *done = map.has_value(); });
+      cluster_.node(through).admin().recover({.epoch = cluster_.catalog()->epoch, .lost = {lost}, .survivors = {}},
+                                             [done](const Result<topology::Catalog>& map) { *done = map.has_value(); });
     });
     ASSERT_TRUE(cluster_.wait([&] { return *done; }, seconds(20)));
   }
@@ -375,8 +375,8 @@ class AgedLosses : public Story {
 TEST_F(AgedLosses, OfAnotherKeyspaceDoNotShowInACursor) {
   std::string cursor;
   cluster_.node(node_).executor().post([&] {
-    cluster_.node(node_).node().conflicts("carts", {}, 100,
-                                          [&](const Result<LossPage>& page) { cursor = MUST(page).next; });
+    cluster_.node(node_).admin().conflicts("carts", {}, 100,
+                                           [&](const Result<LossPage>& page) { cursor = MUST(page).next; });
   });
   world_.run_for(seconds(1));
   EXPECT_EQ(cursor.size(), 12U) << "a time and a partition, but no hash of a key and no writer";
@@ -390,8 +390,8 @@ TEST_F(AgedLosses, GoWithLaterOnesAndLeaveNothingToStepOver) {
   EXPECT_LT(rows(), aged / 10);
   std::size_t told = 0;
   cluster_.node(node_).executor().post([&] {
-    cluster_.node(node_).node().conflicts("carts", {}, 100,
-                                          [&](const Result<LossPage>& page) { told = MUST(page).losses.size(); });
+    cluster_.node(node_).admin().conflicts("carts", {}, 100,
+                                           [&](const Result<LossPage>& page) { told = MUST(page).losses.size(); });
   });
   world_.run_for(seconds(1));
   EXPECT_GE(told, 10U);

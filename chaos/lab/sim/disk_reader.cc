@@ -59,7 +59,7 @@ std::vector<Copy> DiskReader::copies(const topology::Keyspace& keyspace, const s
   for (const NodeId owner : topology::place(keyspace, key).owners) {
     Copy& copy = all.emplace_back(Copy{.node = owner, .view = std::nullopt});
     if (!cluster_.node(owner).is_up()) continue;
-    cluster_.node(owner).node().inspect_key(keyspace.name, Bytes(key), [&copy](const Result<KeyView>& view) {
+    cluster_.node(owner).admin().inspect_key(keyspace.name, Bytes(key), [&copy](const Result<KeyView>& view) {
       if (view) copy.view = *view;
     });
     if (const auto held = read(owner, keyspace, key); held && held->found) copy.value = quoted_values(*held);
@@ -81,7 +81,7 @@ Intents DiskReader::intents(const topology::Partition& partition) {
   Intents newest;
   for (const NodeId owner : partition.owners) {
     if (!cluster_.node(owner).is_up()) continue;
-    cluster_.node(owner).node().visit([&](const Replica& replica) {
+    cluster_.node(owner).visit([&](const Replica& replica) {
       const auto* it = dynamic_cast<const cp::CpReplica*>(&replica);
       if (it != nullptr && it->applied().index > newest.applied && it->standing().partition == partition.id)
         newest = {owner, it->applied().index, it->txns().has_locks(), it->applied().txn_commits};

@@ -37,7 +37,7 @@ RaftGroup::RaftGroup(sim::Cluster& cluster, const topology::Keyspace& keyspace)
 const raft::Raft* RaftGroup::core(NodeId node) const {
   const raft::Raft* found = nullptr;
   if (!cluster_.node(node).is_up()) return found;
-  cluster_.node(node).node().visit([this, &found](const Replica& replica) {
+  cluster_.node(node).visit([this, &found](const Replica& replica) {
     const auto* of_cp = found == nullptr ? dynamic_cast<const cp::CpReplica*>(&replica) : nullptr;
     if (of_cp != nullptr && of_cp->standing().partition == partition_) found = &of_cp->raft();
   });

@@ -90,7 +90,7 @@ class Session::Impl {
     incoming_.push_back(std::move(lesson));
     if (const auto checked = check_course(incoming_); !checked) {
       incoming_.clear();
-      return tl::unexpected(checked.error());
+      return Failed(checked.error());
     }
     return done_json({});
   }

@@ -63,7 +63,7 @@ Simulation::Simulation(const Options& options, std::unique_ptr<run::SimSystem> s
                      [this](const Lanes::Row& log, const std::string& cursor, LossLogs::Done done) {
                        system_->cluster()
                            .node(log.second)
-                           .node()
+                           .admin()
                            .conflicts(log.first, cursor, LossLogs::page_rows_max, std::move(done));
                      },
                  .on_end = [this](const history::Operation& op) { note(op); },

@@ -169,10 +169,10 @@ void Mover::forget_when_free(NodeId leaver) {
     sim::SimNode& asked = cluster_.node(all[random().below(all.size())]);
     if (!keeps_something(leaver) && asked.is_up()) {
       asked.executor().post([&asked, leaver, epoch = map->epoch] {
-        asked.node().catalog([&](const Result<topology::Catalog>& known) {
+        asked.admin().catalog([&](const Result<topology::Catalog>& known) {
           if (!known || known->epoch != epoch) return;
-          asked.node().change_members({.kind = topology::MemberChange::Kind::forget, .node = leaver},
-                                      [](const Result<topology::Catalog>&) {});
+          asked.admin().change_members({.kind = topology::MemberChange::Kind::forget, .node = leaver},
+                                       [](const Result<topology::Catalog>&) {});
         });
       });
     }

@@ -139,7 +139,7 @@ void Storm::transfer_leadership() {
   if (to == *leader) return;
   sim::SimNode& node = cluster_.node(*leader);
   node.executor().post([this, &node, to, id = partition.id] {
-    node.node().transfer(id, to, [this](const Result<void>& result) {
+    node.admin().transfer(id, to, [this](const Result<void>& result) {
       if (result) note("leadership_transferred");
     });
   });

@@ -20,7 +20,7 @@ Result<T> SimBackupNodes::call(NodeId id, std::function<void(Admin&, Admin::Done
   if (!node.is_up() || !holds(reached_, id)) return fail(Code::unreachable, "no connection");
   const auto answer = std::make_shared<std::optional<Result<T>>>();
   node.executor().post([&node, verb = std::move(verb), answer] {
-    verb(node.node(), [answer](Result<T> result) { answer->emplace(std::move(result)); });
+    verb(node.admin(), [answer](Result<T> result) { answer->emplace(std::move(result)); });
   });
   if (!cluster_.wait([&] { return answer->has_value(); }, backup_call_limit)) return fail(Code::timeout, "no answer");
   return std::move(**answer);

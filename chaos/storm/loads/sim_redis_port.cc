@@ -31,7 +31,7 @@ SimRedisPort::SimRedisPort(sim::Cluster& cluster, NodeId id, std::shared_ptr<con
                            bool has_bulk)
     : world_(cluster.world()), node_(cluster.node(id)), life_(node_.life()), gateway_(id, world_.random().next()) {
   gateway_.on_map(std::move(map), {}, has_bulk);
-  node_.executor().post([this] { node_.node().attach(redis_sink, std::make_unique<Sink>(*this)); });
+  node_.executor().post([this] { node_.requests().attach(redis_sink, std::make_unique<Sink>(*this)); });
 }
 
 void SimRedisPort::send(redis::SessionId session, const std::string& commands, Done done) {
@@ -43,7 +43,7 @@ void SimRedisPort::send(redis::SessionId session, const std::string& commands, D
 void SimRedisPort::submit(Request request, std::function<void(const Response&)> done) {
   request.id = RequestId(++last_id_);
   submitted_[request.id] = std::move(done);
-  node_.executor().post([this, request = std::move(request)] { node_.node().submit(redis_sink, {request}); });
+  node_.executor().post([this, request = std::move(request)] { node_.requests().submit(redis_sink, {request}); });
 }
 
 void SimRedisPort::advance() {
@@ -51,9 +51,10 @@ void SimRedisPort::advance() {
   redis::Gateway::Output output = gateway_.advance(now());
   gateway_.check_invariants();
   if (!output.requests.empty())
-    node_.executor().post([this, requests = std::move(output.requests)] { node_.node().submit(redis_sink, requests); });
+    node_.executor().post(
+        [this, requests = std::move(output.requests)] { node_.requests().submit(redis_sink, requests); });
   if (!output.cancelled.empty())
-    node_.executor().post([this, ids = std::move(output.cancelled)] { node_.node().cancel(redis_sink, ids); });
+    node_.executor().post([this, ids = std::move(output.cancelled)] { node_.requests().cancel(redis_sink, ids); });
   if (output.wake_at != Time::max() && std::exchange(timer_, output.wake_at) != output.wake_at)
     world_.at(std::max(timer_, world_.now()), [this] { advance(); });
   for (const redis::SessionId id : output.changed) collect(id);

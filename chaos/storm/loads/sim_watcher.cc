@@ -103,7 +103,7 @@ void SimWatcher::send(caller::Send one) {
     link.open.clear();
     node.executor().post([this, target = one.node, life] {
       sim::SimNode& up = *nodes_.at(target);
-      up.node().attach(sink_, std::make_unique<Sink>(*this, target, life, up.fuse()));
+      up.requests().attach(sink_, std::make_unique<Sink>(*this, target, life, up.fuse()));
     });
   }
   link.open.insert(id);
@@ -113,7 +113,7 @@ void SimWatcher::send(caller::Send one) {
     up.executor().post([this, target, request = std::move(request)]() mutable {
       std::vector<Request> batch;
       batch.push_back(std::move(request));
-      nodes_.at(target)->node().submit(sink_, std::move(batch));
+      nodes_.at(target)->requests().submit(sink_, std::move(batch));
     });
   });
 }
@@ -123,7 +123,8 @@ void SimWatcher::cancel(const caller::WatchCancel& cancel) {
   link.open.erase(cancel.id);
   sim::SimNode& node = *nodes_.at(cancel.node);
   if (!node.is_up() || node.life() != link.life) return;
-  node.executor().post([this, target = cancel.node, id = cancel.id] { nodes_.at(target)->node().cancel(sink_, {id}); });
+  node.executor().post(
+      [this, target = cancel.node, id = cancel.id] { nodes_.at(target)->requests().cancel(sink_, {id}); });
 }
 
 void SimWatcher::answer(NodeId node, std::uint64_t life, Response response) {
@@ -139,7 +140,7 @@ void SimWatcher::fetch_map() {
   for (auto& [id, node] : nodes_) {
     if (!node->is_up()) continue;
     node->executor().post([this, id = id] {
-      nodes_.at(id)->node().catalog([this](Result<topology::Catalog> catalog) {
+      nodes_.at(id)->admin().catalog([this](Result<topology::Catalog> catalog) {
         std::shared_ptr<const topology::Catalog> map;
         if (catalog) map = std::make_shared<const topology::Catalog>(std::move(*catalog));
         world_.after(delay(), [this, map] {

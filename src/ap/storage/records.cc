@@ -44,7 +44,7 @@ Result<Slot> Records::decode(Turn& turn, Slot slot, Bytes bytes) {
   auto envelope = wire::decode_envelope(bytes);
   if (!envelope && damage_.take_reread(slot.key(), turn.now().steady))
     envelope = decode_record(turn, env::Table::state_ap, slot.disk_key, bytes, wire::decode_envelope);
-  if (!envelope && envelope.error().code != Code::corruption) return tl::unexpected(envelope.error());
+  if (!envelope && envelope.error().code != Code::corruption) return Failed(envelope.error());
   Damage::Record* known = damage_.find(slot.key());
   if (envelope) {
     slot.held = std::move(*envelope);

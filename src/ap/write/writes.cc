@@ -191,7 +191,7 @@ Result<void> Writes::submit(const Request& request, const causal::Stamp& newest_
   std::optional<Update> update;
   if (needs_state) {
     auto prepared = Update::prepare(core_, request, slot);
-    if (!prepared && !took_no_effect(prepared.error().code)) return tl::unexpected(prepared.error());
+    if (!prepared && !took_no_effect(prepared.error().code)) return Failed(prepared.error());
     // The key forgets ids and writers as the horizon rises, which never passes the hybrid clock.
     if (!prepared && prepared.error().code == Code::overloaded)
       core_.options.stamper->keep_above(causal::Hlc::from_wall(std::max(core_.placement.time(turn.now()), WallTime())));

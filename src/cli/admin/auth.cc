@@ -42,7 +42,7 @@ Result<AdminClient> admin_for(const Target& target) { return AdminClient(TRY(adm
 
 Exit list_users(const Context& context, const AuthOptions& options) {
   auto admin = admin_for(options.target);
-  const auto catalog = admin ? admin->catalog() : tl::unexpected(admin.error());
+  const auto catalog = admin ? admin->catalog() : Failed(admin.error());
   if (!catalog) return show_error(context.format, catalog.error());
   if (context.format == Format::json) {
     write_json(users_json(*catalog));

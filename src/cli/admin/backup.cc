@@ -149,7 +149,7 @@ Exit list_backups(const Context& context, const BackupOptions& options) {
   std::map<std::uint32_t, std::string> damaged;
   for (const std::uint32_t number : numbers) {
     auto manifest = backup::read_manifest(folder, number);
-    const auto checked = manifest ? backup::check_layers(folder, *manifest) : tl::unexpected(manifest.error());
+    const auto checked = manifest ? backup::check_layers(folder, *manifest) : Failed(manifest.error());
     if (checked) {
       manifests.push_back(std::move(*manifest));
     } else {

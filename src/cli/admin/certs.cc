@@ -65,7 +65,7 @@ Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOpt
 
 Exit run_certs(const Context& context, const std::string& kind, const CertsOptions& options) {
   const auto made = make_certificate(kind, options);
-  const auto end = made ? access::end_of(made->certificate) : tl::unexpected(made.error());
+  const auto end = made ? access::end_of(made->certificate) : Failed(made.error());
   if (!end)
     return show_error(context.format,
                       {end.error().code == Code::io ? Code::invalid : end.error().code, end.error().detail});

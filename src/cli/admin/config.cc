@@ -18,7 +18,7 @@ namespace {
 
 Exit check_config(const Context& context, const std::string& path) {
   const auto config = server::load_config({.path = path, .overrides = {}, .environment = server::rift_environment()});
-  const auto checked = config ? server::check_before_start(*config) : tl::unexpected(config.error());
+  const auto checked = config ? server::check_before_start(*config) : Failed(config.error());
   if (!checked)
     return show_error(
         context.format, {Code::invalid, checked.error().detail},

@@ -63,7 +63,7 @@ Result<std::string> fetch_secret(const Invitation& invitation, const TlsFolder& 
     is_denied = is_denied || map.has_value() || map.error().code == Code::denied;
     if (!map && map.error().code != Code::denied) last = {map.error().code, endpoint + ": " + map.error().detail};
   }
-  if (!is_denied) return tl::unexpected(last);
+  if (!is_denied) return Failed(last);
   if (!last.detail.empty())
     return rift::fail(Code::denied,
                       "this token was already used or revoked, or only unreachable members know it: " + last.detail);
@@ -84,7 +84,7 @@ Result<Invitation> unseal_invitation(Invitation invitation, const Machine& machi
     return invitation;
   }
   const auto held = access::read_identity(machine.tls());
-  if (!held || held->own.certificate != invitation.identity.own.certificate) return tl::unexpected(secret.error());
+  if (!held || held->own.certificate != invitation.identity.own.certificate) return Failed(secret.error());
   invitation.root = invitation.identity.own = held->own;
   return invitation;
 }
@@ -114,7 +114,7 @@ Result<void> become_member(const Machine& machine, const Invitation& invitation,
   if (joined || joined.error().code == Code::already_exists) return {};
   if (joined.error().code == Code::denied)
     return rift::fail(Code::denied, "the cluster does not accept this token; create a new one with `rift invite`");
-  return tl::unexpected(joined.error());
+  return Failed(joined.error());
 }
 
 Result<void> join_machine(const SetupOptions& options) {

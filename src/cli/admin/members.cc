@@ -197,7 +197,7 @@ Exit transfer(const Context& context, const MembersOptions& options) {
 }
 
 Result<admin::LossPlan> plan_of(const Result<admin::Survey>& survey, const MembersOptions& options) {
-  if (!survey) return tl::unexpected(survey.error());
+  if (!survey) return Failed(survey.error());
   std::vector<NodeId> lost;
   for (const std::string& name : options.lost) {
     for (const NodeId node : TRY(nodes_named(name, survey->catalog))) {
@@ -226,7 +226,7 @@ std::vector<std::string> warn_of_tears(const admin::Survey& survey, Predicate lo
 
 Exit list_torn(const Context& context, const MembersOptions& options) {
   const auto members = members_of(options);
-  const Result<admin::Survey> survey = members ? members->survey() : tl::unexpected(members.error());
+  const Result<admin::Survey> survey = members ? members->survey() : Failed(members.error());
   if (!survey) return show_error(context.format, survey.error(), unreachable_hint(options.target, survey.error()));
   return show_torn(context, options.target, *survey, torn_limit(options));
 }

@@ -55,7 +55,7 @@ class SuiteRunner {
         all.push_back(verdicts[name] = chaos::check::judge_seeds(std::vector(seen.begin(), seen.end())));
     }
     const auto written = write_junit(result);
-    if (error_) return tl::unexpected(*error_);
+    if (error_) return Failed(*error_);
     TRY(Result<void>(written));
     for (auto& verdicts : result.verdicts)
       std::erase_if(verdicts, [&names = controls_](const auto& it) { return names.contains(it.first); });
@@ -79,7 +79,7 @@ class SuiteRunner {
         result = run_seed(job / suite_.seeds, seed + more);
       const Lock lock(mutex_);
       if (error_) return;
-      const auto taken = result ? take(*result) : Result<void>(tl::unexpected(result.error()));
+      const auto taken = result ? take(*result) : Result<void>(Failed(result.error()));
       if (taken) continue;
       error_ = taken.error();
       return;
@@ -101,7 +101,7 @@ class SuiteRunner {
       wanted.network = plan.network;
       wanted.out = series.plans.size() > 1 ? result.out + '/' + plan.name() : result.out;
       auto ran = run_checked(wanted);
-      if (!ran && (!suite_.survives_errors || stop_.is_asked())) return tl::unexpected(ran.error());
+      if (!ran && (!suite_.survives_errors || stop_.is_asked())) return Failed(ran.error());
       if (ran && !series.controls.empty()) TRY(add_control(wanted, series.controls.at(i), ran->story));
       result.runs.push_back(ran ? std::move(*ran) : failed_to_start(wanted, ran.error()));
     }
@@ -116,7 +116,7 @@ class SuiteRunner {
     if (!first.out.empty()) wanted.out += "/control";
     if (wanted.shows_progress) tell("control run, without the faults\n");
     auto ran = run_checked(wanted);
-    if (!ran && stop_.is_asked()) return tl::unexpected(ran.error());
+    if (!ran && stop_.is_asked()) return Failed(ran.error());
     if (!ran) ran = failed_to_start(wanted, ran.error());
     if (!ran->kept.empty()) tell("the control run's data and logs are kept in {}\n", ran->kept);
     story.control = std::make_shared<const chaos::report::Story>(std::move(ran->story));

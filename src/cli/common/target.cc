@@ -78,7 +78,10 @@ Result<std::string> address_of(const Target& target, NodeId node) {
 
 Result<std::string> pin_of(const Target& target) {
   if (target.via.empty()) return std::string();
-  if (target.via.find(':') != std::string::npos) return check_endpoint(target.via).map([&] { return target.via; });
+  if (target.via.find(':') != std::string::npos) {
+    TRY(check_endpoint(target.via));
+    return target.via;
+  }
   if (const auto node = chaos::live::parse_node(target.via)) return address_of(target, *node);
   const topology::Catalog catalog = TRY(any_catalog(target));
   const std::vector<NodeId> nodes = TRY(nodes_named(target.via, catalog));
@@ -125,7 +128,7 @@ Result<std::vector<NodeId>> nodes_named(const std::string& name, const topology:
   for (const auto& [node, member] : catalog.members) {
     if (!member.region.empty()) regions[member.region].push_back(node);
   }
-  if (regions.empty()) return tl::unexpected(named.error());
+  if (regions.empty()) return Failed(named.error());
   if (regions.contains(name)) return regions.at(name);
   std::string why = fmt::format("'{}' is neither a node nor a region; use n1, n2, ...", name);
   for (const auto& [region, nodes] : regions) why += ", " + region;
@@ -230,7 +233,7 @@ Result<std::string> admin_endpoint(const Target& target) {
       continue;
     }
     // The credentials cannot be read.
-    if (reached.error().code == Code::invalid) return tl::unexpected(reached.error());
+    if (reached.error().code == Code::invalid) return Failed(reached.error());
     // Only a call tells why the connection has failed.
     if (const auto asked = admin.identity(); !asked && asked.error().code == Code::unreachable)
       cause = fmt::format("; {}: {}", endpoint, asked.error().detail);

@@ -11,7 +11,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-tl::unexpected<Error> unclear(const Statement& statement, const std::string& why) {
+Failed unclear(const Statement& statement, const std::string& why) {
   const std::string origin = statement.origin.empty() ? "" : statement.origin + ": ";
   return rift::fail(Code::invalid, fmt::format("{}'{}': {}; see rift txn --help", origin, statement.text, why));
 }

@@ -100,7 +100,7 @@ std::string frame_text(const TopFrame& frame) {
 
 Exit run_top(const Context& context, const TopOptions& options) {
   const auto endpoints = endpoints_of(options.target);
-  const auto catalog = endpoints ? admin::Members(*endpoints).catalog() : tl::unexpected(endpoints.error());
+  const auto catalog = endpoints ? admin::Members(*endpoints).catalog() : Failed(endpoints.error());
   if (!catalog) return show_connect_error(context, options.target, catalog.error());
   const std::uint32_t frames = options.frames == 0 && !is_terminal(STDOUT_FILENO) ? 1 : options.frames;
   StatusPoller poller(*catalog);

@@ -32,7 +32,7 @@ class PairFile {
   Result<void> rewind();
 
   // An error about the pair that was read last.
-  tl::unexpected<Error> refuse(std::string_view why) const { return text_.refuse(why); }
+  Failed refuse(std::string_view why) const { return text_.refuse(why); }
   std::uint64_t lines() const { return text_.lines(); }  // read since the beginning
   // "12 lines of stock.csv read as csv with a header"
   std::string summary() const;

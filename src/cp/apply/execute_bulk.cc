@@ -85,7 +85,7 @@ Result<Applied> run_bulk(const Operands& operands, bool is_trial, State& state, 
       [&](const std::string& name) { return turn.reread(env::Table::state_cp, state.page_key(name)); });
   if (const auto spliced = splice_in_memory(changes, pages, state.applied().trees); !spliced) {
     const Code code = spliced.error().code;
-    if (code != Code::invalid && code != Code::too_large) return tl::unexpected(spliced.error());
+    if (code != Code::invalid && code != Code::too_large) return Failed(spliced.error());
     return refused(code, Outcome::not_done,
                    code == Code::invalid ? "the rows are malformed, or do not continue those of the key"
                                          : "the write changes too many places of large collections; split it");

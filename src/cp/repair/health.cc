@@ -142,14 +142,14 @@ Result<void> CpReplica::install_snapshot(Round& round) {
   auto state = load_applier(target, core_.options.dedup, round.turn);
   const bool is_whole = state && state->applied().index == offer.meta.index && state->applied().term == offer.meta.term;
   if (!is_whole) {
-    if (!state && state.error().code != Code::corruption) return tl::unexpected(state.error());
+    if (!state && state.error().code != Code::corruption) return Failed(state.error());
     MARK(round.turn.recorder(), "cp.snapshot_unreadable");
     ++core_.counters.snapshots_damaged;
     incoming_.refuse(round.turn);
     return {};
   }
   const auto installed = core_.raft.install(incoming_.from(), offer.term, offer.meta, round.context);
-  if (!installed && installed.error().code != Code::invalid) return tl::unexpected(installed.error());
+  if (!installed && installed.error().code != Code::invalid) return Failed(installed.error());
   // The log of a quarantined replica is sound and may already hold all entries of the snapshot.
   // Then only the state is replaced.
   const bool only_state = !installed && core_.health == Health::quarantined &&

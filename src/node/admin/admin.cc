@@ -252,7 +252,7 @@ void Node::try_change(std::shared_ptr<CatalogAttempt> attempt) {
                   if (is_worth_retrying(response.code)) {
                     retry_change(attempt, std::move(error));
                   } else {
-                    attempt->done(tl::unexpected<Error>(std::move(error)));
+                    attempt->done(Failed(std::move(error)));
                   }
                 }),
                 std::move(request));
@@ -283,7 +283,7 @@ void Node::confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Cat
                 "current: " +
                     response.why};
     if (is_worth_retrying(error.code)) return retry_change(attempt, std::move(error));
-    attempt->done(tl::unexpected<Error>(std::move(error)));
+    attempt->done(Failed(std::move(error)));
   };
   router_.route(ResponseCallback(answered), std::move(request));
   loop_.schedule_round();
@@ -292,7 +292,7 @@ void Node::confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Cat
 void Node::retry_change(std::shared_ptr<CatalogAttempt> attempt, Error error) {
   const Time again = loop_.now().steady + catalog_retry_after;
   if (++attempt->attempts >= catalog_attempts_max || again >= attempt->deadline) {
-    attempt->done(tl::unexpected<Error>(std::move(error)));
+    attempt->done(Failed(std::move(error)));
     return;
   }
   loop_.call_at(again, [this, attempt = std::move(attempt)] { try_change(attempt); });

@@ -34,7 +34,7 @@ Result<const topology::Keyspace*> find_keyspace(const MapFollower& map, const st
 
 void Node::inspect(std::string keyspace, std::string cursor, std::uint32_t keys_max, Done<InspectPage> done) {
   const auto known = find_keyspace(map_, keyspace);
-  if (!known) return done(tl::unexpected<Error>(known.error()));
+  if (!known) return done(Failed(known.error()));
   const topology::Keyspace* found = *known;
   const std::size_t page = std::clamp<std::size_t>(keys_max, 1, limits::scan_page_keys_max);
   done(inspect_page(*found, cursor, page));
@@ -76,7 +76,7 @@ void Node::reclaim(bool starts, Done<env::Reclaiming> done) {
 
 void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
   const auto known = find_keyspace(map_, keyspace);
-  if (!known) return done(tl::unexpected<Error>(known.error()));
+  if (!known) return done(Failed(known.error()));
   const topology::Keyspace* found = *known;
   if (key.empty() || key.size() > limits::key_bytes_max)
     return done(fail(Code::invalid, "a key must be 1 to 4096 bytes long"));
@@ -97,7 +97,7 @@ void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
 
 void Node::dump(DumpRequest request, Done<DumpPage> done) {
   const auto known = find_keyspace(map_, request.keyspace);
-  if (!known) return done(tl::unexpected<Error>(known.error()));
+  if (!known) return done(Failed(known.error()));
   if (request.action != DumpAction::pause) return done(dumps_.serve(**known, request));
   transactions_.pause((*known)->id, request.holder, request.pause);
   done(DumpPage());
@@ -105,7 +105,7 @@ void Node::dump(DumpRequest request, Done<DumpPage> done) {
 
 void Node::conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) {
   const auto known = find_keyspace(map_, keyspace);
-  if (!known) return done(tl::unexpected<Error>(known.error()));
+  if (!known) return done(Failed(known.error()));
   const topology::Keyspace* found = *known;
   if (found->mode == Mode::cp)
     return done(

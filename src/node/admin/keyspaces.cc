@@ -170,7 +170,7 @@ std::vector<NodeId> Node::unaware_members(const DroppedKeyspace& dropped) const 
 
 void Node::await_drop_heard(std::shared_ptr<DroppedKeyspace> dropped) {
   const std::vector<NodeId> unaware = unaware_members(*dropped);
-  if (unaware.empty() && dropped->refusal) return dropped->done(tl::unexpected(*dropped->refusal));
+  if (unaware.empty() && dropped->refusal) return dropped->done(Failed(*dropped->refusal));
   if (unaware.empty()) return dropped->done(dropped->catalog);
   if (loop_.now().steady >= dropped->deadline) {
     return dropped->done(fail(

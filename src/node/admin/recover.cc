@@ -25,7 +25,7 @@ void Node::recover_damaged(topology::AcceptedLoss loss, Done<topology::Catalog> 
   loop_.run([this, loss = std::move(loss), done = std::move(done)](Turn& turn) {
     const auto mode = accept_damage(loss, turn);
     turn.begin(PartitionId());  // the job goes on for the node itself
-    if (!mode) return done(tl::unexpected<Error>(mode.error()));
+    if (!mode) return done(Failed(mode.error()));
     loop_.when_durable(
         [this, loss, done, is_ap = *mode == Mode::ap] { is_ap ? done(*map_.catalog()) : recover_groups(loss, done); });
   });
@@ -70,7 +70,7 @@ void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> d
                                                 to_string(survivor->second))));
   }
   loop_.run([this, loss = std::move(loss), done = std::move(done)](Turn& turn) {
-    if (auto founded = recover_system(turn); !founded) return done(tl::unexpected<Error>(founded.error()));
+    if (auto founded = recover_system(turn); !founded) return done(Failed(founded.error()));
     loop_.when_durable([this, loss, done] { write_loss(loss, done); });
   });
 }

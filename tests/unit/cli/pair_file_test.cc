@@ -22,7 +22,7 @@ class PairFileTest : public testing::Test {
     return PairFile::open({.path = folder_.write(name, text), .is_exact = is_exact}, "");
   }
   static Result<Pairs> read(Result<PairFile> file) {
-    if (!file) return tl::unexpected(file.error());
+    if (!file) return Failed(file.error());
     Pairs pairs;
     while (auto pair = TRY(file->next())) pairs.emplace_back(pair->key, pair->value);
     return pairs;

@@ -4,6 +4,7 @@
 #include <expected>
 
 namespace tl {
+using std::bad_expected_access;
 using std::expected;
 using std::unexpected;
 }  // namespace tl
