@@ -37,7 +37,8 @@ Result<Child> Child::start(const Options& options) {
                                   .isolation = Isolation::own_group,
                                   .dies_with_thread = true,
                                   .waits_for_exec = false,
-                                  .network = options.network});
+                                  .network = options.network,
+                                  .niceness = options.niceness});
   if (!pid) return rift::fail(Code::io, "cannot fork: " + pid.error().detail);
   return Child(*pid, LineReader(std::move(output.reader)));
 }

@@ -25,6 +25,7 @@ class Child {
     int kept_fd = -1;                             // the child keeps it open while it lives
     std::vector<std::string> passed_variables{};  // by name: these are not withheld
     int network = -1;                             // see ProcessOptions
+    int niceness = 0;                             // see ProcessOptions
   };
   // Succeeds even if the program cannot be executed: then the process ends with exit status 127.
   static Result<Child> start(const Options& options);

@@ -38,6 +38,7 @@ struct ProcessOptions {
   // If false, a program that cannot be executed is no error: its process exits with status 127.
   bool waits_for_exec = true;
   int network = -1;                  // the descriptor of its network namespace; -1: ours
+  int niceness = 0;                  // added to ours
   std::optional<Account> account{};  // needs root
 };
 // The process starts with no signal blocked. The detail of an error is only the system's reason.

@@ -31,6 +31,13 @@ constexpr auto look_period = std::chrono::milliseconds(500);
 // Programs that clean /tmp remove only files that nobody has used for days.
 constexpr auto keep_period = std::chrono::hours(6);
 
+// One thread of this process carries the traffic of all nodes. Among many, it would get too little
+// of a busy processor: the nodes would give up their connections, and dial ever more new ones.
+int niceness_of_nodes(const Plan& plan) {
+  constexpr std::size_t equal_nodes_max = 12;
+  return plan.nodes.size() > equal_nodes_max ? 15 : 0;
+}
+
 struct Node {
   NodePlan plan;
   std::optional<Child> child;
@@ -196,7 +203,8 @@ class Supervisor::Impl {
                       .kept_fd = options_.lock != nullptr ? options_.lock->fd() : -1,
                       .passed_variables = {"RIFT_NODE_COMPARE_EVERY", "RIFT_NODE_PURGE_AFTER", "RIFT_NODE_REPAIR_RATE",
                                            "RIFT_NODE_SCRUB_EVERY", "RIFT_NODE_MEMORY", "RIFT_NODE_SHARDS"},
-                      .network = options_.networks.contains(id) ? options_.networks.at(id) : -1}));
+                      .network = options_.networks.contains(id) ? options_.networks.at(id) : -1,
+                      .niceness = niceness_of_nodes(options_.plan)}));
     node.paused = false;
     return {};
   }

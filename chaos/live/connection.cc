@@ -3,10 +3,10 @@
 #include <poll.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <asio.hpp>
 
@@ -32,7 +32,9 @@ struct Direction {
   tcp::socket& from;
   tcp::socket& to;
   asio::steady_timer timer;  // until the first part of `transit` is due
-  std::array<char, read_bytes> buffer{};
+  // Grows to read_bytes as reads fill it. 32 nodes open 3,000 connections at once, and most stay
+  // almost idle. If each took 128 KiB first, the nodes would give up and dial again, for ever.
+  std::vector<char> buffer = std::vector<char>(read_bytes_min);
   Transit transit;
   std::string writing_now;
   // On a fair line, expires when the line has carried what was read, and more may be read.
@@ -255,6 +257,7 @@ void TcpConnection::read(Direction& way) {
 void TcpConnection::enqueue(Direction& way, std::size_t bytes) {
   const Clock::time_point carried = carry(way, bytes);
   link_.counters().pieces_slowed += way.transit.add({way.buffer.data(), bytes}, carried, quality(way), link_.random());
+  if (bytes == way.buffer.size()) way.buffer.resize(std::min(8 * bytes, read_bytes));
   if (link_.shape().is_fair && carried > Clock::now()) pause_reading(way, carried);
   write(way);
   read(way);

@@ -168,6 +168,35 @@ Result<void> carry_out(const std::vector<std::string>& endpoints, Asked& asked, 
   return {};
 }
 
+std::optional<std::string> why_not_ready(const NodeStatus& status) {
+  return status.ready ? std::nullopt : std::optional(status.not_ready_because);
+}
+
+std::optional<std::string> why_map_not_applied(const NodeStatus& status) {
+  if (!status.ready) return status.not_ready_because;
+  const auto map = std::ranges::find(status.replicas, topology::system_partition, &ReplicaStatus::partition);
+  if (map == status.replicas.end() || map->leader == NodeId()) return "it knows no leader of the cluster map";
+  if (map->applied == LogIndex()) return "it has not applied the cluster map yet";
+  return std::nullopt;
+}
+
+Result<void> wait_for_each(const std::vector<std::string>& endpoints, Duration limit,
+                           std::optional<std::string> (*why_not)(const NodeStatus&)) {
+  const auto deadline = std::chrono::steady_clock::now() + limit;
+  for (const std::string& endpoint : endpoints) {
+    AdminClient client(endpoint);
+    while (true) {
+      const auto status = client.status();
+      const auto why = status ? why_not(status->status) : status.error().detail;
+      if (!why) break;
+      if (std::chrono::steady_clock::now() >= deadline)
+        return rift::fail(Code::not_ready, fmt::format("{} is not ready: {}", endpoint, *why));
+      std::this_thread::sleep_for(founding_poll_period);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Founding> plan_founding(const std::vector<IdentityReply>& nodes, const std::optional<topology::Catalog>& map,
@@ -221,35 +250,30 @@ Result<Founded> found_or_resume(const std::vector<std::string>& endpoints, const
 }
 
 Result<void> wait_until_ready(const std::vector<std::string>& endpoints, Duration limit) {
-  const auto deadline = std::chrono::steady_clock::now() + limit;
-  for (const std::string& endpoint : endpoints) {
-    AdminClient client(endpoint);
-    while (true) {
-      const auto status = client.status();
-      if (status && status->status.ready) break;
-      if (std::chrono::steady_clock::now() >= deadline) {
-        const std::string why = status ? status->status.not_ready_because : status.error().detail;
-        return rift::fail(Code::not_ready, fmt::format("{} is not ready: {}", endpoint, why));
-      }
-      std::this_thread::sleep_for(founding_poll_period);
-    }
-  }
-  return {};
+  return wait_for_each(endpoints, limit, why_not_ready);
+}
+
+Result<void> wait_until_map_applied(const std::vector<std::string>& endpoints, Duration limit) {
+  return wait_for_each(endpoints, limit, why_map_not_applied);
 }
 
 std::vector<NodeId> wait_until_connected(const std::vector<std::string>& endpoints, Duration limit) {
-  const auto deadline = std::chrono::steady_clock::now() + limit;
+  std::vector<AdminClient> clients(endpoints.begin(), endpoints.end());
+  auto deadline = std::chrono::steady_clock::now() + limit;
+  std::size_t most_connections = 0;
   while (true) {
     std::map<NodeId, std::size_t> reached_by;
     std::size_t connections = 0;
-    for (const std::string& endpoint : endpoints) {
-      const auto status = AdminClient(endpoint).status();
+    for (AdminClient& client : clients) {
+      const auto status = client.status();
       if (!status) continue;
       reached_by.try_emplace(status->status.identity.node);
       for (const NodeId node : status->status.reachable) ++reached_by[node];
       connections += std::min(status->status.reachable.size(), endpoints.size());
     }
     if (connections == endpoints.size() * endpoints.size()) return {};
+    if (connections > most_connections) deadline = std::chrono::steady_clock::now() + limit;
+    most_connections = std::max(most_connections, connections);
     if (std::chrono::steady_clock::now() >= deadline) {
       std::vector<NodeId> alone;
       for (const auto& [node, count] : reached_by) {

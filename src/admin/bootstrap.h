@@ -59,8 +59,10 @@ Result<Founded> found_or_resume(const std::vector<std::string>& endpoints, const
 // Waits until every node is ready, for `limit` in all. The error names the first one that is not,
 // and the reason.
 Result<void> wait_until_ready(const std::vector<std::string>& endpoints, Duration limit = std::chrono::seconds(20));
-// Waits until the nodes reach each other: before, writes with level ALL are refused. After `limit`,
-// returns the nodes that no majority reaches.
+// The same, until each also follows the log of the cluster map. Before, it refuses to change it.
+Result<void> wait_until_map_applied(const std::vector<std::string>& endpoints, Duration limit);
+// Waits until the nodes reach each other: before, writes with level ALL are refused. If no new
+// connection comes up for `limit`, returns the nodes that no majority reaches.
 std::vector<NodeId> wait_until_connected(const std::vector<std::string>& endpoints,
                                          Duration limit = std::chrono::seconds(5));
 

@@ -18,6 +18,7 @@ set(options_of_cli_faults SECONDS 35)
 set(options_of_expiry ALONE)
 set(options_of_far ALONE LONG)
 set(options_of_folders SECONDS 40)
+set(options_of_large_cluster ALONE)  # its 32 nodes would starve the other tests
 set(options_of_lock_terminal SECONDS 40)
 set(options_of_members SECONDS 45)
 set(options_of_rebalance SECONDS 35)
@@ -35,7 +36,7 @@ set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterSer
 set(options_of_redis_experiment_timed LONG)
 
 # These measure memory, disk space, open files or times, which a sanitizer would falsify.
-set(only_without_sanitizer trial far expiry lost_store folders crowd address moved burst full_disk)
+set(only_without_sanitizer trial far expiry lost_store folders crowd address moved burst full_disk large_cluster)
 
 file(GLOB files CONFIGURE_DEPENDS ${patterns})
 foreach(file IN LISTS files)

@@ -14,6 +14,7 @@
 #include "base/private_folder.h"
 #include "chaos/live/local_cluster.h"
 #include "cli/common/json_parts.h"
+#include "cli/common/progress.h"
 #include "cli/local/cluster_faults.h"
 #include "cli/local/cluster_folders.h"
 #include "cli/local/cluster_regions.h"
@@ -27,7 +28,10 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr auto up_limit = std::chrono::seconds(60);
+// Each step of the start has a limit of its own. This one is for a supervisor that hangs.
+constexpr auto up_limit = std::chrono::minutes(3);
+constexpr auto new_cluster_patience = std::chrono::seconds(20);
+constexpr auto resumed_cluster_patience = std::chrono::seconds(5);
 
 struct ClusterOptions {
   ClusterChoice cluster;
@@ -119,6 +123,25 @@ Exit show_start_error(const Context& context, const Error& error, const ClusterC
       context, error, is_up ? fmt::format("rift cluster status{0}   |   rift cluster down{0}", cluster.flag()) : "");
 }
 
+Result<void> await_new_cluster(const std::vector<std::string>& endpoints) {
+  const std::vector<NodeId> alone = admin::wait_until_connected(endpoints, new_cluster_patience);
+  if (alone.empty()) return admin::wait_until_map_applied(endpoints, new_cluster_patience);
+  return rift::fail(Code::not_ready, fmt::format("{} of {} nodes did not connect to the others; if this machine is "
+                                                 "too small or too busy, use fewer nodes",
+                                                 alone.size(), endpoints.size()));
+}
+
+// A damaged cluster must come up too, because it can be repaired only while it runs.
+void await_resumed_cluster(admin::Founded& founded, const std::string& dir) {
+  for (const NodeId node : admin::wait_until_connected(founded.endpoints, resumed_cluster_patience)) {
+    founded.left_out.push_back(fmt::format(
+        "{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log", to_string(node), dir));
+  }
+  if (!founded.left_out.empty()) return;
+  if (const auto applied = admin::wait_until_map_applied(founded.endpoints, resumed_cluster_patience); !applied)
+    founded.left_out.push_back(applied.error().detail + "; `rift doctor` tells more");
+}
+
 Exit run_foreground(const Context& context, const ClusterOptions& options) {
   StopSignal::block();
   auto starting = std::make_optional<StopDuringStart>();
@@ -131,11 +154,8 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
     // other nodes to run.
     founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
     TRY(admin::wait_until_ready(founded.endpoints));
-    for (const NodeId node : admin::wait_until_connected(founded.endpoints)) {
-      founded.left_out.push_back(
-          fmt::format("{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log",
-                      to_string(node), plan.dir));
-    }
+    if (is_new) TRY(await_new_cluster(founded.endpoints));
+    if (!is_new) await_resumed_cluster(founded, plan.dir);
     if (is_new && !options.geography.empty()) {
       TRY(create_regional_keyspaces(founded.endpoints.front(), options.geography));
       TRY(admin::wait_until_ready(founded.endpoints));
@@ -196,7 +216,10 @@ Exit up(const Context& context, ClusterOptions options) {
   if (options.has_faults || options.has_lab) words.emplace_back("--faults");
   if (!geography->empty()) words.push_back("--regions=" + options.regions.regions);
   for (const std::string& time : options.regions.round_trips) words.push_back("--round-trip=" + time);
-  const auto line = start_detached(words, log, up_limit);
+  const auto line = [&] {
+    const Progress progress(context.format, [] { return std::string("waiting until every node can serve"); });
+    return start_detached(words, log, up_limit);
+  }();
   if (!line && cluster::why_foreign(dir)) return show_start_error(context, line.error(), options.cluster);
   if (!line) return show_cluster_error(context, line.error(), log);
   const json value = json::parse(*line, nullptr, false);

@@ -1,0 +1,38 @@
+// `rift cluster up` with many nodes, whose thousands of connections come up at the same time.
+#include <gmock/gmock.h>
+#include <sys/resource.h>
+
+#include "client/admin.h"
+#include "cluster/plan.h"
+#include "tests/integration/program.h"
+
+namespace rift::large_cluster_test {
+namespace {
+
+class LargeCluster : public testing::Test {
+ protected:
+  ~LargeCluster() override { run({"cluster", "down"}); }
+  test::Finished run(std::vector<std::string> arguments) const {
+    arguments.insert(arguments.end(), {"--dir", dir_});
+    return test::Program(folder_).run(std::move(arguments));
+  }
+
+  test::Folder folder_;
+  const std::string dir_ = folder_.path() + "/c";
+};
+
+TEST_F(LargeCluster, UpReturnsOnlyWhenEveryNodeCanServe) {
+  const test::Finished up = run({"cluster", "up", "--nodes", "32"});
+  ASSERT_EQ(up.exit, 0) << up.err;
+  EXPECT_THAT(up.out, testing::Not(testing::HasSubstr("excluded")));
+  for (const cluster::NodePlan& node : MUST(cluster::read_plan(dir_)).nodes) {
+    const NodeStatus status = MUST(AdminClient(node.listen).status()).status;
+    EXPECT_GT(status.replicas.at(0).applied, LogIndex()) << to_string(node.node);
+    EXPECT_GE(::getpriority(PRIO_PROCESS, static_cast<id_t>(node.pid)), 15) << "it must yield to the proxies";
+  }
+  const test::Finished created = run({"keyspace", "create", "bank", "--mode", "cp", "--via", "n32"});
+  EXPECT_EQ(created.exit, 0) << created.out << created.err;
+}
+
+}  // namespace
+}  // namespace rift::large_cluster_test
