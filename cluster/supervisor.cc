@@ -31,11 +31,11 @@ constexpr auto look_period = std::chrono::milliseconds(500);
 // Programs that clean /tmp remove only files that nobody has used for days.
 constexpr auto keep_period = std::chrono::hours(6);
 
-// One thread of this process carries the traffic of all nodes. Among many, it would get too little
-// of a busy processor: the nodes would give up their connections, and dial ever more new ones.
+// One thread of this process carries the traffic of all nodes. Beside many nodes, it would get too
+// little of a busy processor. The nodes would then give up their connections, and dial again.
 int niceness_of_nodes(const Plan& plan) {
   constexpr std::size_t equal_nodes_max = 12;
-  return plan.nodes.size() > equal_nodes_max ? 15 : 0;
+  return plan.nodes.size() > equal_nodes_max ? 8 : 0;
 }
 
 struct Node {

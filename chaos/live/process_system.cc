@@ -136,7 +136,7 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
   TRY(admin::wait_until_ready(values_of(founding)));
   // On a busy machine, nine nodes take longer to connect than a change of the map may wait.
   (void)admin::wait_until_connected(values_of(founding), leader_limit);
-  TRY(admin::wait_until_map_applied(values_of(founding), leader_limit));
+  TRY(admin::wait_until_serving(values_of(founding), founding.size(), leader_limit));
   AdminClient admin(founding.begin()->second);
   std::vector<topology::KeyspaceSpec> specs = experiment.keyspaces;
   for (std::uint32_t i = 0; experiment.has_commands() && i < specs.size(); ++i) specs[i].redis_db = i;

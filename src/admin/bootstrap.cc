@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <random>
 #include <set>
@@ -172,8 +173,9 @@ std::optional<std::string> why_not_ready(const NodeStatus& status) {
   return status.ready ? std::nullopt : std::optional(status.not_ready_because);
 }
 
-std::optional<std::string> why_map_not_applied(const NodeStatus& status) {
+std::optional<std::string> why_not_serving(const NodeStatus& status, std::size_t nodes) {
   if (!status.ready) return status.not_ready_because;
+  if (status.reachable.size() < nodes) return fmt::format("it reaches {} of {} nodes", status.reachable.size(), nodes);
   const auto map = std::ranges::find(status.replicas, topology::system_partition, &ReplicaStatus::partition);
   if (map == status.replicas.end() || map->leader == NodeId()) return "it knows no leader of the cluster map";
   if (map->applied == LogIndex()) return "it has not applied the cluster map yet";
@@ -181,7 +183,7 @@ std::optional<std::string> why_map_not_applied(const NodeStatus& status) {
 }
 
 Result<void> wait_for_each(const std::vector<std::string>& endpoints, Duration limit,
-                           std::optional<std::string> (*why_not)(const NodeStatus&)) {
+                           const std::function<std::optional<std::string>(const NodeStatus&)>& why_not) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
   for (const std::string& endpoint : endpoints) {
     AdminClient client(endpoint);
@@ -253,8 +255,8 @@ Result<void> wait_until_ready(const std::vector<std::string>& endpoints, Duratio
   return wait_for_each(endpoints, limit, why_not_ready);
 }
 
-Result<void> wait_until_map_applied(const std::vector<std::string>& endpoints, Duration limit) {
-  return wait_for_each(endpoints, limit, why_map_not_applied);
+Result<void> wait_until_serving(const std::vector<std::string>& endpoints, std::size_t nodes, Duration limit) {
+  return wait_for_each(endpoints, limit, [nodes](const NodeStatus& status) { return why_not_serving(status, nodes); });
 }
 
 std::vector<NodeId> wait_until_connected(const std::vector<std::string>& endpoints, Duration limit) {

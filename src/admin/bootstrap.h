@@ -59,8 +59,9 @@ Result<Founded> found_or_resume(const std::vector<std::string>& endpoints, const
 // Waits until every node is ready, for `limit` in all. The error names the first one that is not,
 // and the reason.
 Result<void> wait_until_ready(const std::vector<std::string>& endpoints, Duration limit = std::chrono::seconds(20));
-// The same, until each also follows the log of the cluster map. Before, it refuses to change it.
-Result<void> wait_until_map_applied(const std::vector<std::string>& endpoints, Duration limit);
+// Also waits until each reaches `nodes` nodes, itself included, and has applied the cluster map.
+// Until then, a node refuses to change the map.
+Result<void> wait_until_serving(const std::vector<std::string>& endpoints, std::size_t nodes, Duration limit);
 // Waits until the nodes reach each other: before, writes with level ALL are refused. If no new
 // connection comes up for `limit`, returns the nodes that no majority reaches.
 std::vector<NodeId> wait_until_connected(const std::vector<std::string>& endpoints,

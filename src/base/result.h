@@ -67,11 +67,15 @@ class Failed {
   explicit Failed(Error&& error) noexcept : error_(detail::new_error(std::move(error))) {}
   explicit Failed(const Error& error) noexcept : error_(detail::new_error(error)) {}
   Failed(const Failed& other) noexcept : Failed(*other.error_) {}
-  Failed& operator=(const Failed&) = delete;
+  Failed& operator=(Failed other) noexcept {
+    std::swap(error_, other.error_);
+    return *this;
+  }
   ~Failed() {
     if (error_ != nullptr) detail::delete_error(error_);
   }
 
+  Error& value() { return *error_; }
   const Error& value() const { return *error_; }
   operator tl::unexpected<Error>() const { return tl::unexpected<Error>(*error_); }
   template <class T>
@@ -96,7 +100,7 @@ class Failed {
 }
 [[gnu::cold, gnu::noinline]] inline Failed fail(Code code, const char* detail) { return Failed(Error{code, detail}); }
 
-// Has the interface of tl::expected<T, Error>, and converts to and from it: programs that use
+// Has the members of tl::expected<T, Error>, and converts to and from it: programs that use
 // client/client.h rely on that.
 template <class T>
 class [[nodiscard]] Result {
@@ -118,13 +122,17 @@ class [[nodiscard]] Result {
   Result(const Failed& failed) noexcept : error_(detail::new_error(failed.value())) {}
 
   Result(const Result& other) requires std::is_copy_constructible_v<Value> { take(other); }
-  Result(Result&& other) noexcept { take(std::move(other)); }
+  Result(Result&& other) noexcept(std::is_nothrow_move_constructible_v<Value>) { take(std::move(other)); }
   template <class U>
   requires(!std::is_same_v<U, T> && std::is_constructible_v<T, U>)  //
       explicit(!std::is_convertible_v<U, T>) Result(Result<U> other) {
     take(std::move(other));
   }
   Result& operator=(Result other) noexcept {
+    if (error_ != nullptr && other.error_ != nullptr) {
+      *error_ = std::move(*other.error_);  // a reference to the error stays valid
+      return *this;
+    }
     destroy();
     take(std::move(other));
     return *this;
@@ -175,14 +183,26 @@ class [[nodiscard]] Result {
   }
 
   // The rest is only for programs that treat a Result as a tl::expected.
-  template <class Same>
-  requires std::is_same_v<Same, Expected> Result(Same other) { take(std::move(other)); }
+  template <class U>
+  requires std::is_same_v<U, T> || std::is_convertible_v<U, T> Result(tl::expected<U, Error> other) {
+    take(std::move(other));
+  }
+  explicit Result(tl::in_place_t, auto&&... parts) : value_(std::forward<decltype(parts)>(parts)...) {}
+  explicit Result(tl::unexpect_t, auto&&... parts) : Result(Failed(Error(std::forward<decltype(parts)>(parts)...))) {}
   template <class Same>
   requires std::is_same_v<Same, Error> Result(tl::unexpected<Same> other)
       : error_(detail::new_error(tl::expected<int, Same>(std::move(other)).error())) {}
   operator Expected() const& { return to_expected(*this); }
+  template <class U>
+  requires(!std::is_same_v<U, T> && std::is_convertible_v<T, U>) operator tl::expected<U, Error>() const {
+    return tl::expected<U, Error>(to_expected(*this));
+  }
   operator Expected() && { return to_expected(std::move(*this)); }
   void swap(Result& other) noexcept { other = std::exchange(*this, std::move(other)); }
+  template <class Element>
+  void emplace(std::initializer_list<Element> list) {
+    *this = Value(list);
+  }
   void emplace(auto&&... arguments) { *this = Value(std::forward<decltype(arguments)>(arguments)...); }
   bool operator==(const Expected& other) const { return operator==<Expected>(other); }
   auto and_then(auto next) & { return outcome().and_then(with_value(*this, next)); }
@@ -194,8 +214,14 @@ class [[nodiscard]] Result {
   auto transform(auto change) & { return map(std::move(change)); }
   auto transform(auto change) const& { return map(std::move(change)); }
   auto transform(auto change) && { return std::move(*this).map(std::move(change)); }
+  auto or_else(auto next) & {
+    return to_expected(*this).or_else([&](auto&&) { return next(error()); });
+  }
   auto or_else(auto next) const& { return to_expected(*this).or_else(next); }
   auto or_else(auto next) && { return to_expected(std::move(*this)).or_else(next); }
+  auto map_error(auto change) & {
+    return to_expected(*this).map_error([&](auto&&) { return change(error()); });
+  }
   auto map_error(auto change) const& { return to_expected(*this).map_error(change); }
   auto map_error(auto change) && { return to_expected(std::move(*this)).map_error(change); }
   auto transform_error(auto change) const& { return map_error(change); }
@@ -250,8 +276,8 @@ class [[nodiscard]] Result {
 };
 
 namespace detail {
-template <class T>
-T take(Result<T>& result) {
+template <class Any, class T = typename Any::value_type>
+T take(Any& result) {
   if constexpr (!std::is_void_v<T>) return static_cast<T&&>(*result);
 }
 }  // namespace detail

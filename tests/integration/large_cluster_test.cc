@@ -28,7 +28,7 @@ TEST_F(LargeCluster, UpReturnsOnlyWhenEveryNodeCanServe) {
   for (const cluster::NodePlan& node : MUST(cluster::read_plan(dir_)).nodes) {
     const NodeStatus status = MUST(AdminClient(node.listen).status()).status;
     EXPECT_GT(status.replicas.at(0).applied, LogIndex()) << to_string(node.node);
-    EXPECT_GE(::getpriority(PRIO_PROCESS, static_cast<id_t>(node.pid)), 15) << "it must yield to the proxies";
+    EXPECT_GE(::getpriority(PRIO_PROCESS, static_cast<id_t>(node.pid)), 8) << "it must yield to the proxies";
   }
   const test::Finished created = run({"keyspace", "create", "bank", "--mode", "cp", "--via", "n32"});
   EXPECT_EQ(created.exit, 0) << created.out << created.err;

@@ -181,6 +181,12 @@ Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Stor
   return write_report_file(wanted.out + "/experiment.toml", wanted.experiment.source);
 }
 
+void remove_report(const ExperimentRun& wanted) {
+  std::error_code ignored;
+  for (const char* name : {"/results.json", "/junit.xml", "/report.html", "/experiment.toml"})
+    std::filesystem::remove(wanted.out + name, ignored);
+}
+
 Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop) {
   const auto start = std::chrono::steady_clock::now();
   const bool has_files = !wanted.out.empty();

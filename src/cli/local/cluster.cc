@@ -30,6 +30,7 @@ using json = nlohmann::ordered_json;
 
 // Each step of the start has a limit of its own. This one is for a supervisor that hangs.
 constexpr auto up_limit = std::chrono::minutes(3);
+constexpr auto down_limit = std::chrono::seconds(60);
 constexpr auto new_cluster_patience = std::chrono::seconds(20);
 constexpr auto resumed_cluster_patience = std::chrono::seconds(5);
 
@@ -123,23 +124,34 @@ Exit show_start_error(const Context& context, const Error& error, const ClusterC
       context, error, is_up ? fmt::format("rift cluster status{0}   |   rift cluster down{0}", cluster.flag()) : "");
 }
 
-Result<void> await_new_cluster(const std::vector<std::string>& endpoints) {
-  const std::vector<NodeId> alone = admin::wait_until_connected(endpoints, new_cluster_patience);
-  if (alone.empty()) return admin::wait_until_map_applied(endpoints, new_cluster_patience);
-  return rift::fail(Code::not_ready, fmt::format("{} of {} nodes did not connect to the others; if this machine is "
-                                                 "too small or too busy, use fewer nodes",
-                                                 alone.size(), endpoints.size()));
+Result<void> await_new_cluster(const std::vector<std::string>& endpoints, const ClusterChoice& cluster) {
+  const bool is_connected = admin::wait_until_connected(endpoints, new_cluster_patience).empty();
+  const auto serving =
+      admin::wait_until_serving(endpoints, endpoints.size(), is_connected ? new_cluster_patience : Duration());
+  if (serving) return {};
+  return rift::fail(Code::not_ready,
+                    fmt::format("{}. If this machine is too small or too busy, run `rift cluster rm{}`, and use "
+                                "fewer nodes",
+                                serving.error().detail, cluster.flag()));
 }
 
 // A damaged cluster must come up too, because it can be repaired only while it runs.
-void await_resumed_cluster(admin::Founded& founded, const std::string& dir) {
-  for (const NodeId node : admin::wait_until_connected(founded.endpoints, resumed_cluster_patience)) {
-    founded.left_out.push_back(fmt::format(
-        "{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log", to_string(node), dir));
+void await_resumed_cluster(admin::Founded& founded, const cluster::Plan& plan) {
+  const std::vector<NodeId> alone = admin::wait_until_connected(founded.endpoints, resumed_cluster_patience);
+  for (const NodeId node : alone) {
+    founded.left_out.push_back(
+        fmt::format("{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log",
+                    to_string(node), plan.dir));
   }
-  if (!founded.left_out.empty()) return;
-  if (const auto applied = admin::wait_until_map_applied(founded.endpoints, resumed_cluster_patience); !applied)
-    founded.left_out.push_back(applied.error().detail + "; `rift doctor` tells more");
+  const std::size_t nodes = founded.endpoints.size() - alone.size();
+  const auto deadline = std::chrono::steady_clock::now() + resumed_cluster_patience;
+  for (const cluster::NodePlan& node : plan.nodes) {
+    if (std::ranges::count(founded.endpoints, node.listen) == 0 || std::ranges::count(alone, node.node) > 0) continue;
+    const auto serving = admin::wait_until_serving({node.listen}, nodes, deadline - std::chrono::steady_clock::now());
+    if (!serving)
+      founded.left_out.push_back(
+          fmt::format("{} at {}; `rift doctor` tells more", to_string(node.node), serving.error().detail));
+  }
 }
 
 Exit run_foreground(const Context& context, const ClusterOptions& options) {
@@ -154,8 +166,8 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
     // other nodes to run.
     founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
     TRY(admin::wait_until_ready(founded.endpoints));
-    if (is_new) TRY(await_new_cluster(founded.endpoints));
-    if (!is_new) await_resumed_cluster(founded, plan.dir);
+    if (is_new) TRY(await_new_cluster(founded.endpoints, options.cluster));
+    if (!is_new) await_resumed_cluster(founded, plan);
     if (is_new && !options.geography.empty()) {
       TRY(create_regional_keyspaces(founded.endpoints.front(), options.geography));
       TRY(admin::wait_until_ready(founded.endpoints));
@@ -240,7 +252,7 @@ Exit down(const Context& context, const ClusterOptions& options) {
   const auto plan = cluster::read_plan(dir);
   const auto answer = ask_supervisor(dir, {.verb = "down"});
   if (!answer) return show_cluster_error(context, answer.error());
-  if (plan) cluster::wait_for_exit(plan->supervisor_pid, up_limit);
+  if (plan) cluster::wait_for_exit(plan->supervisor_pid, down_limit);
   if (context.format == Format::json) {
     write_out("{{\"schema\":\"rift.cluster_down/1\",\"dir\":{}}}\n", json_text(dir));
   } else {

@@ -1,5 +1,6 @@
 // `rift demo`: the experiment split-brain on a throw-away cluster, controlled by keys or by itself.
 // With --auto, the cart story comes first.
+#include <cmath>
 #include <random>
 
 #include <fmt/core.h>
@@ -42,8 +43,16 @@ struct DemoOptions {
 // After three halvings, the run takes almost five minutes.
 constexpr int halvings_max = 3;
 
+// Precondition: a line of `toml` begins with "KEY = ".
+void set_in_toml(std::string& toml, const std::string& key, const std::string& value) {
+  const std::size_t line = toml.find("\n" + key + " = ");
+  ASSERT(line != std::string::npos);
+  toml.replace(line, toml.find('\n', line + 1) - line, fmt::format("\n{} = {}", key, value));
+}
+
 // The story with the times and the number of nodes that the user wants.
 Result<experiment::Experiment> story_of(const DemoOptions& options) {
+  if (std::isnan(options.rate)) return rift::fail(Code::invalid, "--rate needs a number from 1 to 1000");
   experiment::Experiment story = TRY(experiment::find_experiment(options.story));
   const Duration calm = TRY(parse_duration(options.calm));
   const Duration split = TRY(parse_duration(options.split));
@@ -57,6 +66,11 @@ Result<experiment::Experiment> story_of(const DemoOptions& options) {
   cut.lasts = split;
   if (options.nodes < 5) cut.where = MUST(chaos::fault::parse_where("leader(bank) / rest"));
   story.length = calm + split + story.calm;
+  // The report shows this text.
+  set_in_toml(story.source, "length", fmt::format("\"{:g}s\"", to_seconds(story.length)));
+  set_in_toml(story.source, "at", fmt::format("\"{:g}s\"", to_seconds(calm)));
+  set_in_toml(story.source, "for", fmt::format("\"{:g}s\"", to_seconds(split)));
+  set_in_toml(story.source, "rate", fmt::format("{:g}", options.rate));
   return story;
 }
 
@@ -91,14 +105,15 @@ std::optional<std::string> missing_evidence(const chaos::check::Results& results
   return open->reasons.front();
 }
 
-// Repeats a run that had too little evidence, ever more slowly. Each run is judged by the same
-// rules, and a FAIL or an ERROR is final.
+// Repeats a run that had too little evidence, at half the rate each time. Each run is judged by the
+// same rules, and a FAIL or an ERROR is final.
 Result<ExperimentRan> run_until_conclusive(DemoOptions options, ExperimentRun& wanted, Stop& stop) {
   for (int halvings = 0;; ++halvings) {
     ExperimentRan ran = TRY(run_and_report(wanted, stop));
     const auto missing = missing_evidence(ran.story.results);
     if (!missing || !options.may_slow_down || halvings == halvings_max) return ran;
     if (!options.keep && !ran.kept.empty()) Scratch(ran.kept).remove();
+    remove_report(wanted);  // the next run may be interrupted, after it has replaced the history
     tell("This run gave too little evidence: {}.\nThe demo runs again, at half the rate for twice as long.\n",
          *missing);
     options = at_half_speed(options);

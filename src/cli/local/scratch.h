@@ -12,7 +12,7 @@ class Scratch {
  public:
   // Makes rift-NAME-XXXXXX in $TMPDIR, or in /tmp if that is not set or too long.
   static Result<Scratch> make(const std::string& name);
-  explicit Scratch(std::string path) : path_(std::move(path)) {}  // of one that make() has made
+  explicit Scratch(std::string path) : path_(std::move(path)) {}  // adopts a folder of make()
   const std::string& path() const { return path_; }
   void remove() const;
   // Deletes the folder if it is empty. Returns whether it still exists.

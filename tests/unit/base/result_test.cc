@@ -98,6 +98,17 @@ TEST(Result, ServesProgramsThatTreatItAsAnExpected) {
   EXPECT_EQ(half(3).map_error([](const Error& error) { return error.detail; }).error(), "odd");
   EXPECT_EQ(half(3).or_else([](const Error&) { return Expected(1); }).value(), 1);
   EXPECT_THROW(half(3).value(), tl::bad_expected_access<Error>);
+  EXPECT_EQ(Result<int>(tl::unexpect, odd).error(), odd);
+  EXPECT_EQ(Result<std::string>(tl::in_place, 3U, 'x'), "xxx");
+  EXPECT_EQ(MUST(half(4).map([](int number) { return number + 1; })), 3);
+  const Result<long> wide = Expected(2);
+  const tl::expected<long, Error> wider = half(4);
+  EXPECT_EQ(*wide + *wider, 4);
+  Result<int> retried = half(3);
+  const Error& latest = retried.error();
+  retried = fail(Code::io, "full");
+  retried.or_else([](Error& error) { error.detail += " disk"; });
+  EXPECT_EQ(latest.detail, "full disk");
   Result<int> left = half(3), right = half(3);
   right.emplace(5);
   left.swap(right);

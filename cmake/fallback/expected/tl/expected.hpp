@@ -6,5 +6,7 @@
 namespace tl {
 using std::bad_expected_access;
 using std::expected;
+using std::in_place_t;
+using std::unexpect_t;
 using std::unexpected;
 }  // namespace tl
