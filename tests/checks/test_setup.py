@@ -43,7 +43,8 @@ esac""",
     "npm": """mkdir -p "$3/node_modules" """ + BREAK,
     "python3": """[ "$2" != venv ] || { rm -rf "$4"; mkdir -p "$4/bin"; ln -s "$HOME/bin/pip" "$4/bin/python"; }""",
     "pip": """[ "$1" = -m ] || exec ls build/queues/rq""" + BREAK + "touch build/queues/rq",
-    "micromamba": BREAK + """mkdir -p "$4/bin"; for name in g++ python3; do ln -s /bin/true "$4/bin/$name"; done""",
+    "micromamba": BREAK + """mkdir -p "$4/bin"
+for name in g++ cmake ninja ccache mold protoc python3; do ln -s /bin/true "$4/bin/$name"; done""",
     **dict.fromkeys(["g++", "cmake", "ninja", "ccache", "mold", "protoc", "node", "redis-cli"], ""),
 }
 
@@ -63,10 +64,10 @@ class Machine:
         (self.home / "bin" / name).write_text(f"#!/bin/sh\n{text}\n")
         (self.home / "bin" / name).chmod(0o755)
 
-    def setup(self, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    def setup(self, *words: str, script: str = "setup", **variables: str) -> subprocess.CompletedProcess[str]:
         (self.home / "calls").write_text("")
         environment = {"HOME": str(self.home), "PATH": f"{self.home}/bin:{os.defpath}", **variables}
-        return subprocess.run([self.home / "scripts/setup", *words], env=environment, capture_output=True, text=True,
+        return subprocess.run([self.home / "scripts" / script, *words], env=environment, capture_output=True, text=True,
                               start_new_session=True, timeout=120)
 
     def calls(self) -> list[str]:
@@ -113,9 +114,21 @@ def test_conda_is_asked_for_conda_forge_alone(tmp_path: Path) -> None:
     assert "--override-channels --channel conda-forge gxx >=16 " in call and " lua 5.1.* " in call and "nodefaults" not in call
 
 
+def test_a_conda_environment_with_a_broken_tool_is_made_again(tmp_path: Path) -> None:
+    machine = Machine(tmp_path)
+    for expected_calls in (1, 0):
+        assert machine.setup(RIFT_PACKAGES="conda").returncode == 0 and len(machine.calls()) == expected_calls
+    (tmp_path / "build/env/bin/protoc").unlink()
+    assert machine.setup().returncode == 0 and (tmp_path / "build/env/bin/protoc").exists()
+
+
+@pytest.mark.parametrize("script", ["setup", "demo", "test"])
 @pytest.mark.parametrize("system, way", [("Darwin", "dev container"), ("MINGW64_NT-10.0", "WSL2")])
-def test_another_system_is_told_the_way(tmp_path: Path, system: str, way: str) -> None:
+def test_another_system_is_told_the_way(tmp_path: Path, script: str, system: str, way: str) -> None:
     machine = Machine(tmp_path)
     machine.stand_in("uname", f"echo {system}")
-    done = machine.setup()
+    machine.stand_in("nproc", "exit 127")
+    for name in (script, "environment"):
+        shutil.copy(TOP / "scripts" / name, tmp_path / "scripts")
+    done = machine.setup(script=script)
     assert done.returncode == 1 and way in done.stderr and machine.calls() == []

@@ -33,6 +33,8 @@ set(timed_in_redis_experiment "RedisExperiment.ASplitGives*")
 set(timed_in_story "Story.ASplitOfFive*")
 # These have a second entry, NAME.long.
 set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterServes*:Chaos.OrdinaryExperiments*:Chaos.TheSameFile*")
+set(long_in_story "Story.ARunWithTooLittleEvidence*")
+set(options_of_story_long ALONE)
 set(options_of_redis_experiment_timed LONG)
 
 # These measure memory, disk space, open files or times, which a sanitizer would falsify.
@@ -52,6 +54,7 @@ foreach(file IN LISTS files)
                    ${options_of_${name}_timed})
   endif()
   if(long_in_${name})
-    rift_test_file(${entry}.long integration_test ${file} "--gtest_filter=${long_in_${name}}" LONG)
+    rift_test_file(${entry}.long integration_test ${file} "--gtest_filter=${long_in_${name}}" LONG
+                   ${options_of_${name}_long})
   endif()
 endforeach()

@@ -10,6 +10,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/child.h"
 #include "cluster/plan.h"
 #include "history/lines.h"
 #include "tests/integration/nodes.h"
@@ -117,6 +118,27 @@ TEST(Story, TheDemoEndsInOneScreenAfterTheCartStory) {
   const std::size_t ending = finished.out.find("Shoppers filled carts", finished.out.find("The tea is"));
   ASSERT_NE(ending, std::string::npos) << finished.out << finished.err;
   EXPECT_LE(std::ranges::count(finished.out.substr(ending), '\n'), 25) << finished.out;
+}
+
+// The demo stands still for the whole cut of its first run.
+TEST(Story, ARunWithTooLittleEvidenceIsRepeatedAtHalfTheRate) {
+  const Folder folder;
+  const std::string out = folder.path() + "/out", said = folder.path() + "/said";
+  auto demo = MUST(cluster::Child::start(
+      {.command = {test::rift_binary(), "demo", "--auto", "--out", out, "-o", "json"}, .stderr_path = said}));
+  ASSERT_TRUE(test::eventually([&] { return read_text(said).find("s of 35  cut") != std::string::npos; }));
+  MUST(demo.signal(SIGSTOP));
+  std::this_thread::sleep_for(std::chrono::seconds(21));
+  MUST(demo.signal(SIGCONT));
+  while (demo.read_line(std::chrono::minutes(10))) continue;
+  ASSERT_TRUE(demo.wait(test::patience));
+  const json results = json::parse(read_text(out + "/results.json"));
+  for (const json& row : results.at("rows"))
+    EXPECT_TRUE(row.at("verdict") == "PASS" || row.at("verdict") == "EXPECTED") << row;
+  EXPECT_NE(read_text(said).find("at half the rate"), std::string::npos) << read_text(said);
+  EXPECT_NE(results.dump().find("--calm 10s --split 40s --healed 20s --rate 15"), std::string::npos);
+  EXPECT_NE(read_text(out + "/experiment.toml").find("\nrate = 15\n"), std::string::npos);
+  EXPECT_FALSE(std::filesystem::exists(named_folder(read_text(said)))) << "the first run's folder";
 }
 
 // The test kills n3 as soon as the load runs.
