@@ -35,7 +35,8 @@ function(rift_entry name)
     if(TARGET "${program}")
       set(program $<TARGET_FILE:${program}>)
     endif()
-    list(PREPEND T_COMMAND nice -n 19 ${program})
+    # Not lower: beside any other busy program, the test would get too little time to end.
+    list(PREPEND T_COMMAND nice -n 5 ${program})
   endif()
   if(NOT T_TIMEOUT)
     set(T_TIMEOUT 900)  # only there to end what hangs
