@@ -69,7 +69,8 @@ void judge_healed(Judgement& judgement, const SideAvailability& healed, const Ev
   const Duration idle = longest_idle(evidence, heal, heal + healed.first_success.value_or(Duration()));
   if (healed.all.attempts > 0 && demands.answered_within != Duration::max())
     judgement.within(demands.answered_within, healed.first_success, "time to the first success after the heal", idle);
-  judgement.need(healed.all.attempts > 0 || demands.healed == Service::any, "no attempts after the heal");
+  judgement.need(healed.all.attempts > 0 || demands.healed == Service::any,
+                 "no attempts after the grace period that follows the heal; run for longer");
   judgement.need(healed.all.attempts == 0 || healed.all.available > 0,
                  "no request was served after the heal; raise 'length' to allow more time");
   judgement.too_little_if(

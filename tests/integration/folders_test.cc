@@ -53,6 +53,19 @@ class Folders : public testing::Test {
   const std::string moved_ = folder_.path() + "/moved";
 };
 
+TEST_F(Folders, AClusterThatHasLostItsQuorumComesUpAndNamesTheWayOut) {
+  up("3");
+  ASSERT_EQ(run({"cluster", "down"}).exit, 0);
+  for (const char* node : {"/n2", "/n3"}) test::remove_folder(dir_ + node + "/data");
+  const Finished again = run({"cluster", "up"});
+  ASSERT_EQ(again.exit, 0) << again.err;
+  for (const char* words : {"is not ready: it knows no leader", "rift cluster kill", "rift members recover --lost"})
+    EXPECT_NE(again.out.find(words), std::string::npos) << again.out;
+  for (const char* node : {"n2", "n3"}) ASSERT_EQ(run({"cluster", "kill", node}).exit, 0);
+  const Finished recovered = run({"members", "recover", "--lost", "n2,n3", "--accept-loss"});
+  EXPECT_EQ(recovered.exit, 0) << recovered.out << recovered.err;
+}
+
 // The folder of a running cluster is deleted, and a new cluster takes its place. The old nodes
 // still have files open whose names the new cluster uses again, and must not touch them.
 TEST_F(Folders, AForgottenClusterLeavesItsSuccessorAlone) {

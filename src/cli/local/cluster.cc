@@ -12,6 +12,7 @@
 #include "admin/bootstrap.h"
 #include "base/address.h"
 #include "base/private_folder.h"
+#include "base/text.h"
 #include "chaos/live/local_cluster.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/progress.h"
@@ -57,7 +58,8 @@ std::vector<std::string> listen_addresses(const cluster::Plan& plan) {
 
 // What `up --foreground -o json` prints once the cluster is up. Without --foreground, `up` starts
 // such a process and reads this line.
-json ready_line(const chaos::live::LocalCluster& cluster, const admin::Founded& founded) {
+json ready_line(const chaos::live::LocalCluster& cluster, const admin::Founded& founded,
+                const std::vector<std::string>& not_serving) {
   const cluster::Plan plan = cluster.plan();
   json value = {{"schema", "rift.cluster_up/1"},
                 {"event", "ready"},
@@ -66,6 +68,7 @@ json ready_line(const chaos::live::LocalCluster& cluster, const admin::Founded& 
                 {"cluster", to_string(founded.cluster)}};
   if (!cluster.moved_ports().empty()) value["moved_ports"] = cluster.moved_ports();
   if (!founded.left_out.empty()) value["left_out"] = founded.left_out;
+  if (!not_serving.empty()) value["not_serving"] = not_serving;
   value["nodes"] = json::array();
   for (const auto& node : plan.nodes) {
     value["nodes"].push_back({{"node", to_string(node.node)},
@@ -83,16 +86,25 @@ void print_ready(const Context& context, const ClusterChoice& cluster, const jso
     write_json(value);
     return;
   }
-  write_out("cluster {}   {} nodes   {}\n", value.at("name").get<std::string>(), value.at("nodes").size(),
+  write_out("cluster {}   {}   {}\n", value.at("name").get<std::string>(), counted(value.at("nodes").size(), "node"),
             value.at("dir").get<std::string>());
   for (const json& node : value.at("nodes")) {
-    write_out("  {}   {}   http {}   redis {}   pid {}\n", node.at("node").get<std::string>(),
+    write_out("  {:<4} {}   http {}   redis {}   pid {}\n", node.at("node").get<std::string>(),
               node.at("listen").get<std::string>(), node.at("http").get<std::string>(), node.value("redis", "-"),
               node.at("pid").get<int>());
   }
   print_geography(value.at("dir").get<std::string>());
   for (const json& why : value.value("left_out", json::array())) write_out("  excluded: {}\n", why.get<std::string>());
   for (const json& port : value.value("moved_ports", json::array())) write_out("  {}\n", port.get<std::string>());
+  if (value.contains("not_serving")) {
+    for (const json& why : value.at("not_serving")) write_out("  {}\n", why.get<std::string>());
+    write_out(
+        "hint     rift doctor{0}\n"
+        "         If most nodes have lost their data, stop each with `rift cluster kill NODE{0}`,\n"
+        "         and then run `rift members recover --lost NODES{0}`.\n",
+        cluster.flag());
+    return;
+  }
   const std::string others = flags_of_other_clusters(value.at("dir").get<std::string>());
   if (!others.empty()) write_out("also up  {}\n", others);
   const auto map =
@@ -135,29 +147,31 @@ Result<void> await_new_cluster(const std::vector<std::string>& endpoints, const 
                                 serving.error().detail, cluster.flag()));
 }
 
-// A damaged cluster must come up too, because it can be repaired only while it runs.
-void await_resumed_cluster(admin::Founded& founded, const cluster::Plan& plan) {
+// A damaged cluster must come up too, because it can be repaired only while it runs. Returns why
+// the nodes that take part do not serve.
+std::vector<std::string> await_resumed_cluster(admin::Founded& founded, const cluster::Plan& plan) {
   const std::vector<NodeId> alone = admin::wait_until_connected(founded.endpoints, resumed_cluster_patience);
   for (const NodeId node : alone) {
     founded.left_out.push_back(
         fmt::format("{0} is running, but the other nodes cannot reach it; see their logs in {1}/n*/log",
                     to_string(node), plan.dir));
   }
+  std::vector<std::string> not_serving;
   const std::size_t nodes = founded.endpoints.size() - alone.size();
   const auto deadline = std::chrono::steady_clock::now() + resumed_cluster_patience;
   for (const cluster::NodePlan& node : plan.nodes) {
     if (std::ranges::count(founded.endpoints, node.listen) == 0 || std::ranges::count(alone, node.node) > 0) continue;
     const auto serving = admin::wait_until_serving({node.listen}, nodes, deadline - std::chrono::steady_clock::now());
-    if (!serving)
-      founded.left_out.push_back(
-          fmt::format("{} at {}; `rift doctor` tells more", to_string(node.node), serving.error().detail));
+    if (!serving) not_serving.push_back(fmt::format("{} at {}", to_string(node.node), serving.error().detail));
   }
+  return not_serving;
 }
 
 Exit run_foreground(const Context& context, const ClusterOptions& options) {
   StopSignal::block();
   auto starting = std::make_optional<StopDuringStart>();
   admin::Founded founded;
+  std::vector<std::string> not_serving;
   const bool is_new = !cluster::read_plan(options.cluster.folder());
   // While `starting` exists, a stop signal ends this process at once. Nobody has been told yet that
   // the cluster is up.
@@ -167,7 +181,7 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
     founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
     TRY(admin::wait_until_ready(founded.endpoints));
     if (is_new) TRY(await_new_cluster(founded.endpoints, options.cluster));
-    if (!is_new) await_resumed_cluster(founded, plan);
+    if (!is_new) not_serving = await_resumed_cluster(founded, plan);
     if (is_new && !options.geography.empty()) {
       TRY(create_regional_keyspaces(founded.endpoints.front(), options.geography));
       TRY(admin::wait_until_ready(founded.endpoints));
@@ -186,7 +200,7 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
        .on_down = [] { StopSignal::request(); },
        .geography = options.geography});
   if (!up) return show_start_error(context, up.error(), options.cluster);
-  print_ready(context, options.cluster, ready_line(**up, founded));
+  print_ready(context, options.cluster, ready_line(**up, founded, not_serving));
   std::fflush(stdout);
   if (options.has_lab) return run_lab(context, {.cluster = options.cluster});
   StopSignal::wait();

@@ -52,7 +52,8 @@ void set_in_toml(std::string& toml, const std::string& key, const std::string& v
 
 // The story with the times and the number of nodes that the user wants.
 Result<experiment::Experiment> story_of(const DemoOptions& options) {
-  if (std::isnan(options.rate)) return rift::fail(Code::invalid, "--rate needs a number from 1 to 1000");
+  if (std::isnan(options.rate) || options.rate < 1 || options.rate > 1000)
+    return rift::fail(Code::invalid, "--rate needs a number from 1 to 1000");
   experiment::Experiment story = TRY(experiment::find_experiment(options.story));
   const Duration calm = TRY(parse_duration(options.calm));
   const Duration split = TRY(parse_duration(options.split));
@@ -242,8 +243,7 @@ void add_demo(CLI::App& app, Context& context) {
   verb->add_option("--calm", options->calm, "Time before the network partition")->capture_default_str();
   verb->add_option("--split", options->split, "Duration of the network partition")->capture_default_str();
   verb->add_option("--healed", options->healed, "Time after the heal")->capture_default_str();
-  verb->add_option("--rate", options->rate, "Requests per second of each client")
-      ->check(CLI::Range(1.0, 1000.0))
+  verb->add_option("--rate", options->rate, "Requests per second of each client, from 1 to 1000")
       ->capture_default_str();
   verb->add_flag("--keep", options->keep, "Keep the cluster's data directory");
   add_format(*verb, context);
