@@ -2,6 +2,7 @@
 
 #include <sstream>
 
+#include "chaos/experiment/file.h"
 #include "chaos/lab/course/lessons.h"
 #include "chaos/lab/course/own_course.h"
 #include "chaos/lab/regions.h"
