@@ -43,13 +43,16 @@ def proxy(cluster: Cluster, tmp_path: Path) -> Iterator[int]:
         config, count = re.subn(pattern, replacement, config)
         assert count == 1, pattern
     (tmp_path / "haproxy.cfg").write_text(config)
-    with subprocess.Popen([str(haproxy), "-f", "haproxy.cfg"], cwd=tmp_path, env=environment) as process:
+    log = tmp_path / "haproxy.log"
+    with log.open("w") as errors, subprocess.Popen([str(haproxy), "-f", "haproxy.cfg"], cwd=tmp_path, env=environment,
+                                                   stderr=errors) as process:
         try:
             wait_until("HAProxy leads to n1", lambda: process.poll() is not None or node_behind(port) == "n1")
-            assert process.poll() is None, "HAProxy has exited; its message is in the captured stderr"
+            assert process.poll() is None, f"HAProxy has exited: {log.read_text()}"
             yield port
         finally:
             process.kill()
+            print(log.read_text())
 
 
 def test_workers_go_on_when_their_node_is_killed_or_cut_off(cluster: Cluster, proxy: int, tmp_path: Path) -> None:
@@ -65,13 +68,19 @@ def test_workers_go_on_when_their_node_is_killed_or_cut_off(cluster: Cluster, pr
     def await_workers_on(*nodes: str) -> None:
         wait_until(f"the workers wait on {nodes}", lambda: sum(map(blocked, nodes)) == len(NAMES))
 
+    def times_down(node: str) -> int:
+        return (tmp_path / "haproxy.log").read_text().count(f"riftkv/{node} is DOWN")
+
     cluster.lead("cp", "n1")
     with contextlib.ExitStack() as stack:
         for name in NAMES:
             stack.enter_context(program(name, "worker", proxy, tmp_path))
         await_workers_on("n1")
+        before = times_down("n1")
         cluster.rift("cluster kill n1")
         try:
+            # HAProxy then closes the connections that are still trying n1, and with them a job.
+            wait_until("HAProxy gives up n1", lambda: times_down("n1") > before)
             await_workers_on("n2", "n3")
             run_jobs()
         finally:
