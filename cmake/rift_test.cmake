@@ -35,7 +35,7 @@ function(rift_entry name)
     if(TARGET "${program}")
       set(program $<TARGET_FILE:${program}>)
     endif()
-    # Not lower: beside any other busy program, the test would get too little time to end.
+    # At a still lower priority, the test would starve beside any other busy program.
     list(PREPEND T_COMMAND nice -n 5 ${program})
   endif()
   if(NOT T_TIMEOUT)

@@ -33,7 +33,7 @@ struct Direction {
   tcp::socket& to;
   asio::steady_timer timer;  // until the first part of `transit` is due
   // Grows to read_bytes as reads fill it. 32 nodes open 3,000 connections at once, and most stay
-  // almost idle. If each took 128 KiB first, the nodes would give up and dial again, for ever.
+  // almost idle. At full size, their buffers would take 375 MiB.
   std::vector<char> buffer = std::vector<char>(read_bytes_min);
   Transit transit;
   std::string writing_now;

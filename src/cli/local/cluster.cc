@@ -180,8 +180,11 @@ Exit run_foreground(const Context& context, const ClusterOptions& options) {
     // other nodes to run.
     founded = TRY(admin::found_or_resume(listen_addresses(plan), {.allow_teaching = options.allow_teaching}));
     TRY(admin::wait_until_ready(founded.endpoints));
-    if (is_new) TRY(await_new_cluster(founded.endpoints, options.cluster));
-    if (!is_new) not_serving = await_resumed_cluster(founded, plan);
+    if (is_new) {
+      TRY(await_new_cluster(founded.endpoints, options.cluster));
+    } else {
+      not_serving = await_resumed_cluster(founded, plan);
+    }
     if (is_new && !options.geography.empty()) {
       TRY(create_regional_keyspaces(founded.endpoints.front(), options.geography));
       TRY(admin::wait_until_ready(founded.endpoints));
