@@ -53,9 +53,10 @@ std::vector<Harm> harms_of(const Story& story, std::size_t number) {
   const auto known = [](bool is_known, std::uint64_t count) { return is_known ? std::optional(count) : std::nullopt; };
   const auto broken = [&m](check::Model model) -> std::uint64_t {
     if (!m.merge.empty()) return 0;  // its objects only lag, which the stale reads show
-    return std::ranges::count_if(m.objects.findings, [model](const check::ObjectFinding& object) {
-      return object.model == model && object.finding.answer == check::Linearizable::no;
-    });
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(m.objects.findings, [model](const check::ObjectFinding& object) {
+          return object.model == model && object.finding.answer == check::Linearizable::no;
+        }));
   };
   return {{"unserved request", "unserved requests", known(fates.total() > 0, fates.refused + fates.silent), true},
           {"stale read", "stale reads", known(m.staleness.reads > 0, m.staleness.stale), true},

@@ -58,7 +58,7 @@ class SuiteRunner {
     if (error_) return Failed(*error_);
     TRY(Result<void>(written));
     for (auto& verdicts : result.verdicts)
-      std::erase_if(verdicts, [&names = controls_](const auto& it) { return names.contains(it.first); });
+      for (const std::string& name : controls_) verdicts.erase(name);
     if (suite_.settings.strict) std::ranges::replace(all, Verdict::skipped, Verdict::inconclusive);
     result.exit = verdict_exit(all);
     return result;
