@@ -79,7 +79,7 @@ def test_workers_go_on_when_their_node_is_killed_or_cut_off(cluster: Cluster, pr
         before = times_down("n1")
         cluster.rift("cluster kill n1")
         try:
-            # HAProxy then closes the connections that are still trying n1, and with them a job.
+            # At that instant, shutdown-sessions also closes a new connection that is trying n1.
             wait_until("HAProxy gives up n1", lambda: times_down("n1") > before)
             await_workers_on("n2", "n3")
             run_jobs()
