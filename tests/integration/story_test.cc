@@ -120,6 +120,15 @@ TEST(Story, TheDemoEndsInOneScreenAfterTheCartStory) {
   EXPECT_LE(std::ranges::count(finished.out.substr(ending), '\n'), 25) << finished.out;
 }
 
+TEST(Story, TheDemoRefusesARateThatItCannotUse) {
+  const Folder folder;
+  for (const char* rate : {"0", "1001", "nan"}) {
+    const Finished finished = Program(folder).run({"demo", "--auto", "--rate", rate});
+    EXPECT_EQ(finished.exit, 1);
+    EXPECT_NE(finished.err.find("--rate needs a number from 1 to 1000"), std::string::npos) << finished.err;
+  }
+}
+
 // The demo stands still for the whole cut of its first run.
 TEST(Story, ARunWithTooLittleEvidenceIsRepeatedAtHalfTheRate) {
   const Folder folder;

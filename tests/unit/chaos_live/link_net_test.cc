@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include <chrono>
+#include <random>
 #include <thread>
 
 #include <gtest/gtest.h>
@@ -64,6 +65,20 @@ TEST_F(LinkNetTest, CarriesMoreThanItBuffersWithoutLosingAByte) {
   });
   for (int i = 0; i < 32; ++i) near.send(block);
   reader.join();
+}
+
+TEST_F(LinkNetTest, CarriesEachByteWhileItsBufferGrows) {
+  std::mt19937 random(1);
+  for (int connection = 0; connection < 8; ++connection) {
+    Socket near = dial(address);
+    Socket far = server.accept();
+    for (std::size_t around = 128; around <= 65536; around *= 8) {
+      std::string block(around - 1 + random() % 3, 0);
+      for (char& byte : block) byte = static_cast<char>(random());
+      near.send(block);
+      ASSERT_TRUE(far.receive(block.size()) == block) << block.size() << " bytes";
+    }
+  }
 }
 
 TEST_F(LinkNetTest, ACutHoldsBytesOfLivingConnectionsAndTheHealResetsThem) {
