@@ -117,7 +117,7 @@ class [[nodiscard]] Result {
   requires(!detail::has_outcome<std::remove_cvref_t<U>> && std::is_constructible_v<Value, U>)
       // NOLINTNEXTLINE(bugprone-forwarding-reference-overload)
       explicit(!std::is_convertible_v<U, Value>) Result(U&& value)
-      : value_(static_cast<Value>(std::forward<U>(value))) {}  // or `return 0` would warn of its sign
+      : value_(static_cast<Value>(std::forward<U>(value))) {}  // or `return 0` would warn
   Result(Failed&& failed) noexcept : error_(failed.release()) {}
   Result(const Failed& failed) noexcept : error_(detail::new_error(failed.value())) {}
 
