@@ -24,6 +24,7 @@ BUILD = Path(os.environ.get("RIFT_BUILD", TOP / "build/release"))
 RIFT = BUILD / "rift"
 PATIENCE = 60.0  # for what must happen, on a busy machine
 T = TypeVar("T")
+_port_holders = contextlib.ExitStack()
 
 
 def eventually(look: Callable[[], T], what: str, period: float = 0.1) -> T:
@@ -39,6 +40,16 @@ def run(*command: object, **options: Any) -> str:
     done = subprocess.run([str(word) for word in command], capture_output=True, text=True, **options)
     assert done.returncode == 0, f"{command} ended with {done.returncode}:\n{done.stdout}{done.stderr}"
     return str(done.stdout)
+
+
+def reserve_port(port: int = 0) -> int:
+    """No other test gets this port while this process lives, also if its server is down.
+
+    The socket does not listen, so a server with SO_REUSEADDR can."""
+    holder = _port_holders.enter_context(socket.socket())
+    holder.bind(("127.0.0.1", port))
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    return int(holder.getsockname()[1])
 
 
 class Shell:
@@ -95,7 +106,9 @@ class Node:
     def __init__(self, folder: Path, number: int, **settings: str) -> None:
         self.data = folder / f"n{number}"
         self.log = folder / f"n{number}.log"
-        self.settings = {"id": str(number), "data": str(self.data), "http": "127.0.0.1:0", **settings}
+        self.settings = {"id": str(number), "data": str(self.data), **settings}
+        for key in ("listen", "peer_listen", "http"):
+            self.settings.setdefault(key, f"127.0.0.1:{reserve_port()}")
         self.process: subprocess.Popen[str] | None = None
 
     def start(self, program: Path = RIFT, options: Sequence[str] = ()) -> None:

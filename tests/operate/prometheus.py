@@ -3,12 +3,11 @@
 import contextlib
 import json
 import re
-import socket
 import subprocess
 import urllib.parse
 import urllib.request
 
-from clusters import TOP, eventually
+from clusters import TOP, eventually, reserve_port
 
 #: scripts/setup puts Prometheus into one of these.
 TOOLS = TOP / ("build/env/bin" if (TOP / "build/env").exists() else "build/tools/usr/bin")
@@ -33,8 +32,7 @@ def prometheus(folder, targets, minute=60):
     (folder / "prometheus.yml").write_text(json.dumps(settings))
     log = folder / "prometheus.log"
     # Not every Prometheus logs the port that it chose.
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        address = f"127.0.0.1:{probe.getsockname()[1]}"
+    address = f"127.0.0.1:{reserve_port()}"
     process = subprocess.Popen(
         [TOOLS / "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"],
         cwd=folder,

@@ -14,7 +14,7 @@ from typing import Iterator
 
 import pytest
 import riftkv
-from clusters import Cluster, Shell, cluster_up, eventually, running
+from clusters import Cluster, Shell, cluster_up, eventually, reserve_port, running
 
 
 def free_port() -> int:
@@ -23,7 +23,7 @@ def free_port() -> int:
         port = random.randrange(10_000, 30_000)
         with contextlib.suppress(OSError):
             for offset in (0, 100, 1000):
-                socket.create_server(("127.0.0.1", port + offset)).close()
+                reserve_port(port + offset)
             return port
 
 

@@ -5,7 +5,6 @@ import contextlib
 import os
 import re
 import shutil
-import socket
 import subprocess
 from pathlib import Path
 from typing import Any, Callable, Iterator
@@ -13,7 +12,7 @@ from typing import Any, Callable, Iterator
 import pytest
 
 import clusters
-from clusters import TOP, LocalCluster, cluster_up, eventually
+from clusters import TOP, LocalCluster, cluster_up, eventually, reserve_port
 from resp import PATIENCE, Connection
 
 HERE = Path(__file__).resolve().parent
@@ -46,16 +45,10 @@ def guide_block(heading: str) -> str:
     return str(re.findall(r"(?s)```\w+\n(.*?)```", section)[0])
 
 
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
-
-
 @contextlib.contextmanager
 def real_redis(folder: Path) -> Iterator[int]:
     """Yields its port."""
-    port = free_port()
+    port = reserve_port()
     # Called redis-server, this program of redis-tools is the server.
     program = shutil.which("redis-check-rdb")
     assert program, "run scripts/setup --test"

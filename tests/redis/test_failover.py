@@ -11,8 +11,8 @@ from typing import Iterator
 
 import pytest
 
-from clusters import TOP
-from conftest import NODES, Cluster, free_port, guide_block, wait_until
+from clusters import TOP, reserve_port
+from conftest import NODES, Cluster, guide_block, wait_until
 from resp import PATIENCE, Connection
 from test_programs import QUEUES, program
 
@@ -34,7 +34,7 @@ def proxy(cluster: Cluster, tmp_path: Path) -> Iterator[int]:
     haproxy = TOOLS / "usr/sbin/haproxy"
     environment = {"LD_LIBRARY_PATH": ":".join(map(str, TOOLS.glob("usr/lib/*-linux-*")))}
     assert haproxy.exists(), "run scripts/setup --test"
-    port = free_port()
+    port = reserve_port()
     changes = {r"bind \S+": f"bind 127.0.0.1:{port}", r"keyspace=\w+": "keyspace=cp"}
     for node in json.loads(cluster.rift("cluster status -o json"))["nodes"]:
         changes[rf"{node['node']} \S+ port \d+"] = f"{node['node']} {node['redis']} port {node['http'].rpartition(':')[2]}"
