@@ -63,13 +63,13 @@ void await_contact(const topology::Catalog& map, NodeId newcomer) {
 
 // A newcomer that the members refuse would enter the map, and never connect.
 Result<void> check_can_read(const topology::Catalog& map, const std::string& newcomer) {
-  constexpr std::uint64_t transactions_protocol = 9;  // wire::Feature::two_phase
   StatusReply reply = TRY(AdminClient(newcomer, call_limit).status());
   if (topology::names_regions(map)) TRY(check_knows_regions(reply.status));
-  if (reply.status.counters["protocol"] >= transactions_protocol) return {};
+  // Nodes report their protocol version from 8 on, and members first demand 7 or 9.
+  const std::uint64_t spoken = std::max<std::uint64_t>(reply.status.counters["protocol"], 8);
   for (const auto& [node, member] : map.members) {
     auto other = AdminClient(member.client_address, status_limit).status();
-    if (other && other->status.counters["protocol_demanded"] >= transactions_protocol)
+    if (other && other->status.counters["protocol_demanded"] > spoken)
       return rift::fail(Code::invalid,
                         to_string(reply.status.identity.node) +
                             " runs an earlier release, which the members no longer accept; upgrade it first");

@@ -40,7 +40,8 @@ class TornSearch {
     std::set<wire::TxnId> intents{};
   };
   struct Partial {
-    std::vector<wire::TxnParticipant> writers{};
+    std::size_t writer_count = 0;
+    std::map<PartitionId, wire::TxnParticipant> writers{};  // those that a record names
     std::vector<PartitionId> applied{};
   };
 
@@ -73,43 +74,47 @@ class TornSearch {
     LogIndex oldest = position.index;
     std::uint64_t commits = 0;
     while (const auto record = TRY(dump->next())) {
-      wire::TxnRecord txn = TRY(wire::decode_txn_record(record->state));
+      const wire::TxnRecord txn = TRY(wire::decode_txn_record(record->state));
       if (txn.kind == wire::TxnRecord::Kind::intent) evidence.intents.insert(txn.id);
       if (txn.kind != wire::TxnRecord::Kind::commit) continue;
       ++commits;
       oldest = std::min(oldest, txn.index);
-      note_commit(partition.id, std::move(txn));
+      note_commit(partition.id, txn);
     }
-    if (commits < std::min<std::uint64_t>(position.txn_commits, wire::txn_commits_kept))
+    const std::uint64_t kept =
+        std::min<std::uint64_t>(position.txn_commits - position.txn_records_dropped, wire::txn_commits_kept);
+    if (commits < kept)
       return fail(Code::corruption, "it has lost commit records to corruption, so a missing one proves nothing");
     evidence.last = position.index;
-    if (position.txn_commits > wire::txn_commits_kept) {
-      evidence.first = oldest;
+    if (position.txn_commits > kept) {
+      evidence.first = position.txn_records_dropped > 0 ? position.txn_dropped_index : oldest;
       report_.truncated.push_back(evidence.name);
     }
     if (has_intent_up_to(begun, position)) return Failed(open_intent_error(keyspace_, position));
     return {};
   }
 
-  void note_commit(PartitionId partition, wire::TxnRecord commit) {
+  void note_commit(PartitionId partition, const wire::TxnRecord& commit) {
     Partial& txn = partial_[commit.id];
-    txn.writers = std::move(commit.participants);
-    std::erase_if(txn.writers, [](const wire::TxnParticipant& one) { return !one.writes(); });
+    txn.writer_count = std::max(commit.writers, wire::count_writers(commit.participants));
+    for (const wire::TxnParticipant& one : commit.participants) {
+      if (one.writes()) txn.writers.try_emplace(one.partition, one);
+    }
     txn.applied.push_back(partition);
-    if (txn.applied.size() < txn.writers.size()) return;
+    if (txn.applied.size() < txn.writer_count) return;
     ++report_.whole;
     partial_.erase(commit.id);
   }
 
   void judge(const wire::TxnId& id, const Partial& txn) {
-    TornTransaction torn{.id = id};
+    TornTransaction torn{.id = id, .unnamed = txn.writer_count - std::min(txn.writer_count, txn.writers.size())};
     torn.writes.reserve(txn.writers.size());
-    for (const wire::TxnParticipant& writer : txn.writers) {
-      const Evidence& evidence = evidence_[writer.partition];
+    for (const auto& [partition, writer] : txn.writers) {
+      const Evidence& evidence = evidence_[partition];
       const bool has_ended =
           evidence.first <= writer.index && writer.index <= evidence.last && !evidence.intents.contains(id);
       State state = has_ended ? State::not_applied : State::unknown;
-      if (std::ranges::count(txn.applied, writer.partition) > 0) state = State::applied;
+      if (std::ranges::count(txn.applied, partition) > 0) state = State::applied;
       torn.writes.push_back({.partition = evidence.name, .key = writer.key, .state = state});
     }
     if (std::ranges::count(torn.writes, State::not_applied, &TornTransaction::Write::state) > 0)

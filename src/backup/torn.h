@@ -8,7 +8,6 @@
 namespace rift::backup {
 
 constexpr std::size_t torn_key_bytes_max = wire::txn_key_sample_bytes_max;
-constexpr std::uint32_t torn_records_max = wire::txn_commits_kept;
 
 struct TornTransaction {
   enum class State : std::uint8_t { applied, not_applied, unknown };
@@ -19,6 +18,7 @@ struct TornTransaction {
   };
   Uuid id{};
   std::vector<Write> writes{};
+  std::size_t unnamed = 0;  // further writers, which no remaining record names
 };
 
 struct TornReport {

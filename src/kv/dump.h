@@ -48,6 +48,9 @@ struct DumpPosition {
   std::uint64_t txn_commits = 0;  // how many have written here
   LogIndex write_intent{};        // the entry of the oldest open intent that may write; 0: none
   PartitionId intent_home{};      // of that intent
+  // As in wire::TxnRecords. 0 from an earlier release, which keeps txn_commits_kept records.
+  std::uint64_t txn_records_dropped = 0;
+  LogIndex txn_dropped_index{};
 };
 
 struct DumpPage {

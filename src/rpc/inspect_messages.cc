@@ -142,6 +142,8 @@ void fill(const DumpPage& page, v1::DumpResponse& message) {
     position.set_txn_commits(page.position->txn_commits);
     position.set_write_intent(page.position->write_intent.value());
     position.set_intent_home(page.position->intent_home.value());
+    position.set_txn_records_dropped(page.position->txn_records_dropped);
+    position.set_txn_dropped_index(page.position->txn_dropped_index.value());
   }
   for (const DumpRecord& record : page.records) {
     v1::DumpRecord& made = *message.add_records();
@@ -161,7 +163,9 @@ DumpPage to_dump_page(v1::DumpResponse& message) {
     page.position = DumpPosition{.index = LogIndex(message.position().index()),
                                  .txn_commits = message.position().txn_commits(),
                                  .write_intent = LogIndex(message.position().write_intent()),
-                                 .intent_home = PartitionId(message.position().intent_home())};
+                                 .intent_home = PartitionId(message.position().intent_home()),
+                                 .txn_records_dropped = message.position().txn_records_dropped(),
+                                 .txn_dropped_index = LogIndex(message.position().txn_dropped_index())};
   }
   for (v1::DumpRecord& record : *message.mutable_records()) {
     page.records.push_back({.item = to_item(*record.mutable_item()),

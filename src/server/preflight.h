@@ -10,7 +10,7 @@
 namespace rift::server {
 
 // The number of the stored format that this release writes (tests/compat).
-constexpr int stored_format = 9;
+constexpr int stored_format = 10;
 
 // The content of a TLS folder that every port can use.
 struct CheckedTls {

@@ -41,7 +41,7 @@ constexpr bool is_valid(topology::MemberState v) {
 constexpr bool is_valid(StoreReason v) { return within(v, StoreReason::write, StoreReason::stand_in); }
 constexpr bool is_valid(topology::Role v) { return within(v, topology::Role::read, topology::Role::admin); }
 constexpr bool is_valid(StoreResult v) { return within(v, StoreResult::stored, StoreResult::refused); }
-constexpr bool is_valid(TxnPhase v) { return within(v, TxnPhase::prepare, TxnPhase::forget); }
+constexpr bool is_valid(TxnPhase v) { return within(v, TxnPhase::prepare, TxnPhase::drop_records); }
 constexpr bool is_valid(TxnBranch v) { return within(v, TxnBranch::none, TxnBranch::else_steps); }
 constexpr bool is_valid(TxnRecord::Kind v) { return within(v, TxnRecord::Kind::intent, TxnRecord::Kind::commit); }
 

@@ -9,22 +9,23 @@
 namespace rift::wire {
 
 constexpr std::uint32_t protocol_oldest = 1;  // every node speaks it
-constexpr std::uint32_t protocol_newest = 9;
+constexpr std::uint32_t protocol_newest = 10;
 
 // The value of a feature is the first version that has it.
 enum class Feature : std::uint8_t {
-  ping_times = 2,    // PingAck::reached, settled and full
-  eras = 2,          // topology::Partition::era in the map
-  ping_reach = 3,    // PingAck::unreached
-  merges = 4,        // merge policies, Redis databases and moves of ap partitions in the map
-  anti_entropy = 4,  // its messages; other new fields of ap stay zero until all members take part
-  redis = 4,         // Publication, and the transactions of the Redis port
-  users = 5,         // users and Keyspace::is_restoring in the map
-  copy_batches = 6,  // Stores and StoreAcks
-  queued_moves = 6,  // Partition::is_move_queued in the map
-  bulk = 7,          // bulk requests, rows, and TTLs above 366 days, also in Raft entries
-  regions = 8,       // regions in the map, regional levels, Request::max_staleness
-  two_phase = 9,     // Verb::two_phase and Results::parts, also in Raft entries and snapshots
+  ping_times = 2,        // PingAck::reached, settled and full
+  eras = 2,              // topology::Partition::era in the map
+  ping_reach = 3,        // PingAck::unreached
+  merges = 4,            // merge policies, Redis databases and moves of ap partitions in the map
+  anti_entropy = 4,      // its messages; other new fields of ap stay zero until all members take part
+  redis = 4,             // Publication, and the transactions of the Redis port
+  users = 5,             // users and Keyspace::is_restoring in the map
+  copy_batches = 6,      // Stores and StoreAcks
+  queued_moves = 6,      // Partition::is_move_queued in the map
+  bulk = 7,              // bulk requests, rows, and TTLs above 366 days, also in Raft entries
+  regions = 8,           // regions in the map, regional levels, Request::max_staleness
+  two_phase = 9,         // Verb::two_phase and Results::parts, also in Raft entries and snapshots
+  bounded_commits = 10,  // TxnMessage::writers and the phases for commit records, likewise
 };
 
 constexpr std::uint32_t first_protocol_with(Feature feature) { return static_cast<std::uint32_t>(feature); }

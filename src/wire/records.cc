@@ -67,6 +67,9 @@ void fields(auto& io, Is<AppliedRecord> auto& m) {
   io.scalar(9, m.trees);
   io.scalar(10, m.garbage);
   io.scalar(11, m.txn_commits);
+  io.scalar(12, m.txn_records.dropped);
+  io.scalar(13, m.txn_records.dropped_index);
+  io.scalar(14, m.txn_records.bytes);
 }
 
 void fields(auto& io, Is<HintRecord> auto& m) {

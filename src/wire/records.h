@@ -159,6 +159,14 @@ Bytes encode_history(std::span<const HistoryEvent> events);
 Result<HistoryRecord> decode_history(const Bytes& bytes);  // keys and values are slices
 Event to_event(HistoryEvent event);
 
+// Which commit records a partition keeps (cp/txn/commit_records.h). All zero: nobody has counted.
+struct TxnRecords {
+  std::uint64_t dropped = 0;  // so many of the first commits have no record
+  LogIndex dropped_index{};   // each commit after this entry has one
+  std::uint64_t bytes = 0;
+  friend bool operator==(const TxnRecords&, const TxnRecords&) = default;
+};
+
 struct AppliedRecord {  // state_cp, tag a: written once a round
   LogIndex index;
   Term term;
@@ -171,6 +179,7 @@ struct AppliedRecord {  // state_cp, tag a: written once a round
   std::uint64_t trees = 0;          // the id of the newest row tree
   std::uint64_t garbage = 0;        // the number of records under cp_garbage_key()
   std::uint64_t txn_commits = 0;    // transactions across partitions that have written here
+  TxnRecords txn_records{};
   friend bool operator==(const AppliedRecord&, const AppliedRecord&) = default;
 };
 Bytes encode(const AppliedRecord& record);

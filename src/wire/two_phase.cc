@@ -1,5 +1,7 @@
 #include "wire/two_phase.h"
 
+#include <algorithm>
+
 #include "base/limits.h"
 #include "kv/bulk.h"
 #include "wire/client_fields.h"
@@ -25,6 +27,7 @@ void fields(auto& io, Is<TxnMessage> auto& m) {
   io.maybe_message(8, m.outcome);
   io.messages(9, m.forgotten, txn_forgotten_max);
   io.scalar(10, m.write_bytes);
+  io.scalar(11, m.writers);
 }
 
 void fields(auto& io, Is<TxnTrial> auto& m) {
@@ -55,6 +58,7 @@ void fields(auto& io, Is<TxnRecord> auto& m) {
   io.enumeration(7, m.branch);
   io.messages(8, m.participants, limits::partitions_per_keyspace_max);
   io.scalar(9, m.revision);
+  io.scalar(10, m.writers);
 }
 
 }  // namespace proto
@@ -72,6 +76,18 @@ Result<TxnReply> decode_txn_reply(const Bytes& bytes) {
 Bytes encode(const TxnRecord& record) { return proto::store_checked(record); }
 Result<TxnRecord> decode_txn_record(const Bytes& bytes) {
   return proto::load_checked<TxnRecord>(bytes, &bytes, "transaction record");
+}
+
+std::uint32_t count_writers(const std::vector<TxnParticipant>& participants) {
+  return static_cast<std::uint32_t>(std::ranges::count_if(participants, &TxnParticipant::writes));
+}
+
+std::vector<TxnParticipant> writers_named_by(PartitionId partition, std::vector<TxnParticipant> participants) {
+  std::erase_if(participants, [](const TxnParticipant& one) { return !one.writes(); });
+  if (participants.size() <= txn_writers_named_max) return participants;
+  const auto own = std::ranges::find(participants, partition, &TxnParticipant::partition);
+  if (own == participants.end()) return {};
+  return {*own, own + 1 == participants.end() ? participants.front() : *(own + 1)};
 }
 
 const std::vector<Step>& steps_of(const Operands& txn, TxnBranch branch) {

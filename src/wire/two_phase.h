@@ -18,6 +18,9 @@ enum class TxnPhase : std::uint8_t {
   finish = 3,   // to a participant: apply or drop the intent
   inquire = 4,  // to the home partition: return the decision, and abort if there is none
   forget = 5,   // to the home partition: only carries TxnMessage::forgotten
+  // From a leader to its own group. See cp/txn/commit_records.h.
+  count_records = 6,
+  drop_records = 7,
 };
 enum class TxnBranch : std::uint8_t { none = 0, then_steps = 1, else_steps = 2 };
 
@@ -43,10 +46,13 @@ struct TxnMessage {
   // decide, finish: the steps to apply; none: nothing is written. prepare: unless none, it only
   // asks an existing intent for the trial that its vote has left out.
   TxnBranch branch = TxnBranch::none;
-  std::vector<TxnParticipant> participants{};  // decide, finish: all. inquire: the one that asks.
-  std::optional<DedupOutcome> outcome{};       // decide, with Request::op: the client's answer
-  std::vector<TxnId> forgotten{};              // decisions that every writer has applied
-  std::uint64_t write_bytes = 0;               // decide, finish: its share of a log entry
+  // decide: all. finish: all, or writers_named_by() the receiver. inquire: the one that asks.
+  std::vector<TxnParticipant> participants{};
+  std::optional<DedupOutcome> outcome{};  // decide, with Request::op: the client's answer
+  std::vector<TxnId> forgotten{};         // decisions that every writer has applied
+  std::uint64_t write_bytes = 0;          // decide, finish: its share of a log entry
+  // decide, finish: how many participants write. 0: none, or a member may run an earlier release.
+  std::uint32_t writers = 0;
   friend bool operator==(const TxnMessage&, const TxnMessage&) = default;
 };
 Bytes encode(const TxnMessage& message);
@@ -91,15 +97,24 @@ struct TxnRecord {
   TxnBranch branch = TxnBranch::none;
   std::vector<TxnParticipant> participants{};
   Revision revision{};
+  std::uint32_t writers = 0;  // commit: their number, if `participants` leaves some out
   friend bool operator==(const TxnRecord&, const TxnRecord&) = default;
 };
 Bytes encode(const TxnRecord& record);                    // with a checksum
 Result<TxnRecord> decode_txn_record(const Bytes& bytes);  // keys and values are slices
 
 // These decide what is stored, so they must not change.
-constexpr std::uint32_t txn_commits_kept = 16 * 1024;  // per partition
-constexpr std::size_t txn_open_max = 4096;             // intents and decisions, per partition
+constexpr std::uint32_t txn_commits_kept = 16 * 1024;                       // per partition
+constexpr std::uint64_t txn_commit_bytes_max = std::uint64_t{1024} * 1024;  // of those records
+constexpr std::size_t txn_writers_named_max = 4;
+constexpr std::size_t txn_open_max = 4096;  // intents and decisions, per partition
 constexpr std::size_t txn_open_bytes_max = std::size_t{32} * 1024 * 1024;
+
+std::uint32_t count_writers(const std::vector<TxnParticipant>& participants);
+// The writers that the commit record of `partition` names: all, if they are few. Otherwise itself
+// and the next one in a circle. So if only some writers have a record, one of these names another
+// that has none.
+std::vector<TxnParticipant> writers_named_by(PartitionId partition, std::vector<TxnParticipant> participants);
 
 const std::vector<Step>& steps_of(const Operands& txn, TxnBranch branch);
 // TxnMessage::write_bytes for the participant that holds `part`.

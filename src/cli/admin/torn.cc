@@ -26,6 +26,8 @@ std::string text_of_torn(const backup::TornTransaction& txn) {
                         partition, chaos::report::printable(key, limits::key_bytes_max),
                         key.size() < backup::torn_key_bytes_max ? "" : " (its start)");
   }
+  if (txn.unnamed > 0)
+    text += fmt::format("    It also wrote to {} more partitions, which have no record of it.\n", txn.unnamed);
   return text;
 }
 
@@ -37,6 +39,7 @@ nlohmann::ordered_json json_of_torn(const backup::TornTransaction& txn) {
     put_bytes(write, "key", key);
     value["writes"].push_back(std::move(write));
   }
+  if (txn.unnamed > 0) value["unnamed"] = txn.unnamed;
   return value;
 }
 
@@ -82,8 +85,8 @@ std::string torn_text(const std::vector<backup::TornReport>& reports, const Targ
     for (const backup::TornTransaction& txn : report.torn) text += text_of_torn(txn);
     for (const auto& [partition, why] : report.unchecked) text += fmt::format("  NOT CHECKED {}: {}\n", partition, why);
     if (!report.truncated.empty())
-      text += fmt::format("  only the last {} transactions of {} are on record; earlier ones may be torn\n",
-                          backup::torn_records_max, health::short_list(report.truncated));
+      text += fmt::format("  only the last transactions of {} are on record; earlier ones may be torn\n",
+                          health::short_list(report.truncated));
   }
   if (std::ranges::any_of(reports, has_torn))
     text += "RiftKV does not repair a torn transaction: write its missing part, or undo the rest.\n";

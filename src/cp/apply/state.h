@@ -50,6 +50,10 @@ class State {
   TxnTable& txns() { return txns_; }
   const TxnTable& txns() const { return txns_; }
   std::uint64_t count_txn_commit() { return applied_.txn_commits++; }
+  void set_txn_records(const wire::TxnRecords& records) {
+    applied_.txn_records = records;
+    mix(records.dropped, records.bytes, 10);
+  }
 
   void begin_entry(const raft::Entry& entry);
   // Writes the history of the entry's changes.

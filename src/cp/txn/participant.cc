@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/hash.h"
+#include "cp/txn/commit_records.h"
 #include "cp/txn/vote.h"
 #include "replica/decode_record.h"
 #include "wire/keys.h"
@@ -64,6 +64,12 @@ Result<Applied> Participant::apply(const wire::Command& command) {
       return finish(*message);
     case wire::TxnPhase::inquire:
       return inquire(*message);
+    case wire::TxnPhase::count_records:
+      TRY(count_commit_records(state_, turn_));
+      break;
+    case wire::TxnPhase::drop_records:
+      drop_commit_records(state_, turn_);
+      break;
     case wire::TxnPhase::forget:
       break;
   }
@@ -166,16 +172,22 @@ Result<Revision> Participant::commit(const TxnRecord& intent, const TxnMessage& 
               to_string(intent.id), done.why);
     return Revision();
   }
-  const Bytes record = wire::encode(TxnRecord{.kind = TxnRecord::Kind::commit,
-                                              .id = intent.id,
-                                              .home = intent.home,
-                                              .index = state_.applied().index,
-                                              .participants = decision.participants,
-                                              .revision = done.version.modify_revision});
-  const auto slot = static_cast<std::uint32_t>(state_.count_txn_commit() % wire::txn_commits_kept);
-  turn_.put(env::Table::state_cp, wire::cp_txn_commit_key(state_.space().partition, state_.space().generation, slot),
-            record);
-  state_.mix(xxh3_64(record), slot, 9);
+  TxnRecord record{.kind = TxnRecord::Kind::commit,
+                   .id = intent.id,
+                   .home = intent.home,
+                   .index = state_.applied().index,
+                   .participants = decision.participants,
+                   .revision = done.version.modify_revision};
+  RecordGrowth growth = RecordGrowth::unbounded;
+  if (decision.writers > 0 || are_commit_records_counted(state_.applied())) {
+    const std::uint32_t writers = std::max(decision.writers, wire::count_writers(decision.participants));
+    record.participants = wire::writers_named_by(state_.space().partition, std::move(record.participants));
+    if (record.participants.size() < writers) record.writers = writers;
+    const bool only_deletes =
+        std::ranges::count(chosen.then_steps, Verb::del, &Step::verb) == std::ssize(chosen.then_steps);
+    growth = only_deletes ? RecordGrowth::none : RecordGrowth::bounded;
+  }
+  TRY(add_commit_record(record, growth, state_, turn_));
   return done.version.modify_revision;
 }
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "cp/txn/commit_records.h"
 #include "wire/keys.h"
+#include "wire/protocol.h"
 
 namespace rift::cp {
 namespace {
@@ -28,6 +30,17 @@ Result<Revision> end_of_history_record(Revision revision, const Core& core, Turn
   const auto rows = TRY(turn.scan(env::Table::state_cp, later, 1, 1));
   if (rows.empty()) return core.applier.applied().revision;
   return Revision(TRY(wire::parse_cp_history_key(rows.front().key)).value() - 1);
+}
+
+// On a full disk the commit records give way. Those of an earlier release may be too large.
+std::optional<wire::TxnPhase> commit_record_upkeep(const Core& core, const Turn& turn) {
+  const wire::AppliedRecord& applied = core.applier.applied();
+  if (applied.txn_commits == applied.txn_records.dropped || !core.view ||
+      !has_feature(core.view->protocol, wire::Feature::bounded_commits))
+    return std::nullopt;
+  if (core.options.history.yields_to_full_disk && !has_quorum_with_room(core, turn))
+    return wire::TxnPhase::drop_records;
+  return are_commit_records_counted(applied) ? std::nullopt : std::optional(wire::TxnPhase::count_records);
 }
 
 }  // namespace
@@ -64,6 +77,11 @@ Result<std::vector<wire::Command>> Upkeep::commands_due(Duration log_time, Turn&
     wire::Command& compact = commands.emplace_back();
     compact.verb = Verb::compact;
     compact.operands.emplace().revision = *floor;
+  }
+  if (const auto phase = commit_record_upkeep(core_, turn)) {
+    wire::Command& command = commands.emplace_back();
+    command.verb = Verb::two_phase;
+    command.value = wire::encode(wire::TxnMessage{.phase = *phase});
   }
   return commands;
 }

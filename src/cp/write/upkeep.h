@@ -1,6 +1,6 @@
 // Upkeep: what a leader proposes without a request. It deletes expired keys, compacts a long
-// history, and advances log time. All of it happens only by log entries, and is judged again when
-// the entry is applied. CpReplica owns it, on the shard's thread.
+// history, trims commit records, and advances log time. All of it happens only by log entries, and
+// is judged again when the entry is applied. CpReplica owns it, on the shard's thread.
 #pragma once
 
 #include "cp/core.h"

@@ -69,7 +69,10 @@ void Node::adopt(topology::Catalog catalog) {
 }
 
 void Node::publish_view() {
-  if (map_.catalog() && map_.set_view(liveness_.view(map_.catalog()))) loop_.observe(map_.view());
+  if (!map_.catalog()) return;
+  topology::View view = liveness_.view(map_.catalog());
+  view.protocol = peers_.demanded();
+  if (map_.set_view(std::move(view))) loop_.observe(map_.view());
   report_map();
 }
 
@@ -81,6 +84,7 @@ void Node::report_map() {
     loop_.run([this](Turn& turn) {
       turn.put(env::Table::meta, wire::node_meta_key(Peers::demand_name), wire::encode_u64(peers_.demanded()));
     });
+    return publish_view();
   }
   router_.set_demanded(peers_.demanded());
   if (!env_.on_map) return;

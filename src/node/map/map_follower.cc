@@ -103,7 +103,8 @@ bool MapFollower::set_view(topology::View next) {
   const bool is_same_clock = last && last->clock_skew == next.clock_skew && last->stamp_lead == next.stamp_lead;
   const bool are_same_peers = last && last->reachable == next.reachable && last->full == next.full &&
                               last->worse_connected == next.worse_connected &&
-                              last->is_clock_checked == next.is_clock_checked && last->round_trips == next.round_trips;
+                              last->is_clock_checked == next.is_clock_checked &&
+                              last->round_trips == next.round_trips && last->protocol == next.protocol;
   if (is_same_clock && are_same_peers) return false;
   if (last && last->reachable != next.reachable) {
     LOG_INFO(env_.log, "node.reachable", "{} of {} members", next.reachable.size(), catalog_->members.size());

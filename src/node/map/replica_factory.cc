@@ -330,7 +330,10 @@ Result<StateView> view_state(Mode mode, PartitionId partition, WallTime now, env
   view.revision = applied.revision;
   view.log_time = applied.log_time;
   view.page_prefix = wire::cp_page_key(partition, space.generation, "");
-  view.position = {.index = applied.index, .txn_commits = applied.txn_commits};
+  view.position = {.index = applied.index,
+                   .txn_commits = applied.txn_commits,
+                   .txn_records_dropped = applied.txn_records.dropped,
+                   .txn_dropped_index = applied.txn_records.dropped_index};
   const env::Range open = wire::cp_txn_range(partition, space.generation);
   view.txn_range = {open.first, wire::cp_txn_commit_range(partition, space.generation).last};
   TRY(find_write_intent(open, snapshot, view.position));

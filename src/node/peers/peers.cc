@@ -154,7 +154,7 @@ std::set<NodeId> Peers::having(wire::Feature feature) const {
 }
 
 bool Peers::raise_demand(const topology::Catalog& catalog) {
-  for (const auto feature : {wire::Feature::two_phase, wire::Feature::bulk}) {
+  for (const auto feature : {wire::Feature::bounded_commits, wire::Feature::two_phase, wire::Feature::bulk}) {
     if (demands(feature) || !has_feature(options_.protocol, feature) || !lacking(feature, catalog).empty()) continue;
     if (!has_feature(demanded_by_peers_, feature) && !unheard(catalog).empty()) continue;
     demanded_ = first_protocol_with(feature);

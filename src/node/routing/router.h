@@ -14,6 +14,7 @@
 #include "node/routing/forward_window.h"
 #include "node/routing/leader_wait.h"
 #include "node/routing/requests.h"
+#include "wire/protocol.h"
 
 namespace rift::node {
 
@@ -31,6 +32,7 @@ class Router {
   // While it is not 0, clients are refused. See Peers::expelled_by().
   void set_expelled_by(NodeId peer) { expelled_by_ = peer; }
   void set_demanded(std::uint32_t protocol) { demanded_ = protocol; }  // see Peers::demands()
+  bool demands(wire::Feature feature) const { return has_feature(demanded_, feature); }
   // It takes each opened txn that needs two phases, and must answer it through on_reply().
   using Coordinate = std::function<void(Request, const topology::Keyspace&)>;
   void set_coordinator(Coordinate coordinate) { coordinate_ = std::move(coordinate); }

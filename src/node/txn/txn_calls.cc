@@ -38,6 +38,11 @@ void TxnCalls::send(TxnCall call, ResponseCallback done) {
   if (call.message.phase == wire::TxnPhase::decide || call.message.phase == wire::TxnPhase::forget) {
     if (auto waiting = forgotten_.extract(call.partition)) call.message.forgotten = std::move(waiting.mapped().ids);
   }
+  if (router_.demands(wire::Feature::bounded_commits)) {
+    call.message.writers = wire::count_writers(call.message.participants);
+    if (call.message.phase == wire::TxnPhase::finish)
+      call.message.participants = wire::writers_named_by(call.partition, std::move(call.message.participants));
+  }
   Request request;
   request.keyspace = std::move(call.keyspace);
   request.partition = call.partition;

@@ -168,6 +168,28 @@ TEST(FindTorn, TellsALostRecordFromOneThatIsDroppedOrUnread) {
   EXPECT_EQ(report.unchecked.at(0).partition, "bank/1");
 }
 
+TEST(FindTorn, BlamesAPartitionOnlyForCommitsAfterThoseThatItHasDropped) {
+  Transacting nodes;
+  nodes.run(16);
+  Transacting::State& state = nodes.logs[1].back();
+  state.position.txn_commits = state.position.txn_records_dropped = 3;
+  state.position.txn_dropped_index = state.records[2].index;
+  state.records.clear();
+  const TornReport report = find_torn(nodes, nodes.bank, {});
+  ASSERT_EQ(report.torn.size(), 1U);
+  EXPECT_EQ(report.torn[0].id.low, 3U);
+}
+
+TEST(FindTorn, NeedsOnlyOneRecordOfAWideTransaction) {
+  Transacting nodes;
+  nodes.run(4);
+  nodes.logs[0].back().records.back().writers = 64;
+  nodes.logs[1].back() = {.position = {.index = nodes.logs[1].back().position.index}};
+  const TornReport report = find_torn(nodes, nodes.bank, {});
+  ASSERT_EQ(report.torn.size(), 1U);
+  EXPECT_EQ(report.torn[0].unnamed, 62U);
+}
+
 TEST(FindTorn, LeavesAStuckIntentUnchecked) {
   Transacting nodes;
   nodes.run(3);

@@ -128,6 +128,70 @@ TEST_F(TwoPhase, OpenTransactionsAndCommitRecordsAreBounded) {
       wire::txn_commits_kept);
 }
 
+struct CommitRecords : TwoPhase {
+  // Applies `count` transactions with `width` writers. Only a newer sender tells their number.
+  void run(std::uint64_t count, std::uint32_t width, Verb verb, bool is_told) {
+    std::vector<wire::Command> prepares, finishes;
+    for (std::uint64_t i = 0; i < count; ++i) {
+      wire::TxnMessage finish{
+          .phase = TxnPhase::finish, .id = {1, ++ids}, .branch = TxnBranch::then_steps, .writers = is_told ? width : 0};
+      for (std::uint32_t p = 0; p < width; ++p)
+        finish.participants.push_back({PartitionId(here.value() + p), next(applied().index), "k"});
+      prepares.push_back(command_of(prepare(ids, {step_of(verb, std::to_string(i))})));
+      finishes.push_back(command_of(request_of(finish)));
+    }
+    apply(prepares);
+    apply(finishes);
+  }
+  // Returns the bytes of the stored records, which must be those of the last commits.
+  std::uint64_t check_stored() {
+    std::uint64_t bytes = 0;
+    const auto rows =
+        MUST(store().scan(env::Table::state_cp, wire::cp_txn_commit_range(here, Generation(1)), 1 << 20, 1 << 30));
+    for (const env::KeyValue& row : rows) {
+      bytes += row.value.size();
+      EXPECT_GT(MUST(wire::decode_txn_record(row.value)).id.low, applied().txn_records.dropped);
+    }
+    EXPECT_EQ(rows.size(), ids - applied().txn_records.dropped);
+    EXPECT_EQ(bytes, applied().txn_records.bytes);
+    return bytes;
+  }
+  std::uint64_t ids = 0;
+};
+
+TEST_F(CommitRecords, AWideTransactionStoresNoMoreHereThanANarrowOne) {
+  run(1, 4, Verb::put, true);
+  const std::uint64_t narrow = check_stored();
+  run(1, 64, Verb::put, true);
+  EXPECT_LE(check_stored(), 2 * narrow);
+}
+
+TEST_F(CommitRecords, StayWithinTheirBytesAndDoNotGrowByDeletes) {
+  Rng random(1);
+  std::uint64_t before = 0, most = 0;
+  for (int round = 0; round < 24; ++round) {
+    const bool deletes = round % 3 == 0;
+    run(1 + random.below(2500), 2 + static_cast<std::uint32_t>(random.below(4)), deletes ? Verb::del : Verb::put, true);
+    const std::uint64_t bytes = check_stored();
+    ASSERT_LE(bytes, deletes ? before : wire::txn_commit_bytes_max) << round;
+    most = std::max(most, before = bytes);
+    if (random.chance(0.3)) restart();
+  }
+  EXPECT_GT(most, wire::txn_commit_bytes_max - 100);
+  send(request_of({.phase = TxnPhase::drop_records}));
+  EXPECT_EQ(check_stored(), 0U);
+}
+
+TEST_F(CommitRecords, OfAnEarlierReleaseAreTrimmedFromTheOldestOn) {
+  for (int round = 0; round < 4; ++round) run(4000, 2, Verb::put, false);
+  run(1500, 64, Verb::put, false);  // the ring has wrapped
+  EXPECT_EQ(applied().txn_records, wire::TxnRecords());
+  send(request_of({.phase = TxnPhase::count_records}));
+  EXPECT_THAT(check_stored(), testing::AllOf(testing::Le(wire::txn_commit_bytes_max), testing::Gt(1'000'000U)));
+  run(10, 64, Verb::put, false);
+  EXPECT_LE(check_stored(), wire::txn_commit_bytes_max);
+}
+
 struct LockedKey : testing::Test, Group {
   Response reply_to(RequestId id) {
     std::optional<Response> reply;

@@ -253,16 +253,20 @@ class DropKeyspaceResponse(_message.Message):
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
 
 class DumpPosition(_message.Message):
-    __slots__ = ["index", "intent_home", "txn_commits", "write_intent"]
+    __slots__ = ["index", "intent_home", "txn_commits", "txn_dropped_index", "txn_records_dropped", "write_intent"]
     INDEX_FIELD_NUMBER: _ClassVar[int]
     INTENT_HOME_FIELD_NUMBER: _ClassVar[int]
     TXN_COMMITS_FIELD_NUMBER: _ClassVar[int]
+    TXN_DROPPED_INDEX_FIELD_NUMBER: _ClassVar[int]
+    TXN_RECORDS_DROPPED_FIELD_NUMBER: _ClassVar[int]
     WRITE_INTENT_FIELD_NUMBER: _ClassVar[int]
     index: int
     intent_home: int
     txn_commits: int
+    txn_dropped_index: int
+    txn_records_dropped: int
     write_intent: int
-    def __init__(self, index: _Optional[int] = ..., txn_commits: _Optional[int] = ..., write_intent: _Optional[int] = ..., intent_home: _Optional[int] = ...) -> None: ...
+    def __init__(self, index: _Optional[int] = ..., txn_commits: _Optional[int] = ..., write_intent: _Optional[int] = ..., intent_home: _Optional[int] = ..., txn_records_dropped: _Optional[int] = ..., txn_dropped_index: _Optional[int] = ...) -> None: ...
 
 class DumpRecord(_message.Message):
     __slots__ = ["expiry_ms", "item", "rows", "state"]
