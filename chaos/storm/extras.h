@@ -20,11 +20,11 @@ enum class Extra : std::uint8_t {
   expiries,        // thousands of keys expire
   far_clocks,      // a wall clock jumps by a day, or starts in 1970
   open_questions,  // clients leave an operation with an unknown outcome behind and go on
-  // Another kind of run (mixed_run.h): merges, deletes, moves, new disks and bit rot in ap.
+  // A scenario of its own (mixed_run.h): merges, deletes, moves, new disks and bit rot in ap.
   mixed,
-  rolling,       // another kind of run (rolling_run.h): nodes stop whenever that is said to be safe
-  regions,       // another kind of run (regional_run.h)
-  transactions,  // another kind of run (txn_run.h)
+  rolling,       // a scenario of its own (rolling_run.h): nodes stop whenever that is said to be safe
+  regions,       // a scenario of its own (regional_run.h)
+  transactions,  // a scenario of its own (scenarios/transactions.h)
 };
 
 struct ExtraSwitch {

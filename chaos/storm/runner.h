@@ -1,6 +1,6 @@
-// Runs one seed: a cluster with cp and ap keyspaces under load and a storm of random faults
-// (storm.h), then a calm phase, then every guarantee is checked against what happened. `rift sim`
-// and the tests call it. The run depends on the options alone.
+// Runs one seed of a scenario (scenario.h): a cluster under load and random faults, then a calm, then
+// every guarantee is checked against what happened. `rift sim` and the tests call it. The run
+// depends on the options alone.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Storms with transactions (chaos/storm/txn_run.h), and faults after each message of one. With
+// Storms with transactions (chaos/storm/scenarios/transactions.h), and faults after each message of one. With
 // RIFT_SIM_SEEDS, both run only a sample.
 #include <gtest/gtest.h>
 
@@ -8,7 +8,8 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
-#include "chaos/storm/txn_run.h"
+#include "chaos/storm/runner.h"
+#include "chaos/storm/scenarios/transactions.h"
 #include "tests/kit/seeds.h"
 
 namespace rift::chaos::sim {

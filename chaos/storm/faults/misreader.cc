@@ -26,12 +26,12 @@ bool is_large_value(env::Table table, ByteView key) {
 
 }  // namespace
 
-void Misreader::start(const std::vector<std::string>& keyspaces, Time end) {
+void Misreader::start(Time end) {
   is_on_ = true;
   for (const NodeId id : cluster_.ids())
     cluster_.node(id).disk().misread([this](const auto&... read) { return garbles(read...); });
   const Duration left = end - cluster_.world().now();
-  for (const std::string& keyspace : keyspaces) {
+  for (const std::string& keyspace : keyspaces_) {
     for (std::size_t i = 0; i < rejections_per_keyspace; ++i)
       cluster_.world().after(random_.between(left / 8, left), [this, keyspace] { reject_a_record(keyspace); });
   }

@@ -11,10 +11,11 @@ namespace rift::chaos::storm {
 class Misreader {
  public:
   // `down` is called for a node that restarts, and must tell the clients.
-  Misreader(sim::Cluster& cluster, std::uint64_t seed, std::function<void(NodeId)> down)
-      : cluster_(cluster), random_(seed), on_down_(std::move(down)) {}
+  Misreader(sim::Cluster& cluster, std::uint64_t seed, std::vector<std::string> keyspaces,
+            std::function<void(NodeId)> down)
+      : cluster_(cluster), random_(seed), keyspaces_(std::move(keyspaces)), on_down_(std::move(down)) {}
 
-  void start(const std::vector<std::string>& keyspaces, Time end);
+  void start(Time end);
   void calm();  // call it after Storm::calm()
 
  private:
@@ -22,7 +23,8 @@ class Misreader {
   void reject_a_record(const std::string& name);
 
   sim::Cluster& cluster_;
-  Rng random_;  // its own, so that a harmless misread leaves the run as it is
+  Rng random_;                          // its own, so that a harmless misread leaves the run as it is
+  std::vector<std::string> keyspaces_;  // in which it rejects records
   std::function<void(NodeId)> on_down_;
   bool is_on_ = false;
   std::map<std::string, Bytes, std::less<>> rejected_;  // by store key; in ap, only this version

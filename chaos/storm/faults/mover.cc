@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "chaos/run/judge.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
 #include "topology/regions.h"
@@ -281,6 +282,25 @@ std::string Mover::unfinished() {
     }
   }
   return is_membership_changing_ ? "a member is still leaving" : "";
+}
+
+void Mover::await_rest(const std::vector<std::string>& keyspaces, const std::function<std::string()>& find_refusal,
+                       std::vector<std::string>& failures) {
+  // Clocks that the storm has set ahead leave stamps for which the purge has to wait.
+  const Time end = cluster_.world().now() + std::chrono::seconds(60);
+  while (true) {
+    mend_last_copies();
+    std::string why = unfinished();
+    for (auto name = keyspaces.begin(); why.empty() && name != keyspaces.end(); ++name) {
+      why = run::find_disagreement(cluster_, *name);
+      if (!why.empty()) why = fmt::format("{}: {}", *name, why);
+    }
+    if (why.empty()) why = find_refusal();
+    if (why.empty()) return;
+    if (cluster_.world().now() >= end)
+      return failures.push_back("the cluster has not settled long after the network healed: " + why);
+    cluster_.world().run_for(std::chrono::milliseconds(200));
+  }
 }
 
 }  // namespace rift::chaos::storm

@@ -18,18 +18,21 @@ class Mover {
   Mover(sim::Cluster& cluster, std::vector<std::string> keyspaces, std::function<void(NodeId)> down);
 
   void start(Time end);
-  // Why the cluster has not come to rest; empty if it has.
-  std::string unfinished();
+  // Runs the world until the moves have ended, the replicas agree, and `find_refusal` finds none.
+  void await_rest(const std::vector<std::string>& keyspaces, const std::function<std::string()>& find_refusal,
+                  std::vector<std::string>& failures);
   bool may_harm() const { return copies_min_ >= 3; }
   // If so, every region has at least two ap replicas at all times.
   bool keeps_two_per_region() const { return !regions().empty() && regions().front().nodes.size() > 2; }
   std::uint32_t draw_copies() { return static_cast<std::uint32_t>(random().between(copies_min_, copies_max_)); }
-  // Undoes the rot where a replica reports that nobody has a sound copy: it would wait for ever.
-  void mend_last_copies();
   const Harmed& harmed() const { return harmed_; }
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
  private:
+  // Why the cluster has not come to rest; empty if it has.
+  std::string unfinished();
+  // Undoes the rot where a replica reports that nobody has a sound copy: it would wait for ever.
+  void mend_last_copies();
   void next();
   void act();
   void alter(std::uint32_t copies, topology::KeyspaceAlteration::Moves moves);

@@ -1,4 +1,4 @@
-#include "chaos/storm/txn_run.h"
+#include "chaos/storm/scenarios/transactions.h"
 
 #include <algorithm>
 
@@ -7,14 +7,14 @@
 #include "backup/cut.h"
 #include "backup/filler.h"
 #include "backup/torn.h"
-#include "base/assert_note.h"
 #include "chaos/run/judge.h"
 #include "chaos/run/observer.h"
 #include "chaos/storm/faults/mixed_versions.h"
+#include "chaos/storm/faults/storm.h"
 #include "chaos/storm/loads/sim_backup_nodes.h"
 #include "chaos/storm/loads/sim_watcher.h"
 #include "chaos/storm/loads/txn_load.h"
-#include "chaos/storm/run_end.h"
+#include "chaos/storm/scenario.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -52,18 +52,31 @@ Result<void> during(std::string_view what, const Result<void>& result) {
 
 class TxnRun {
  public:
-  TxnRun(sim::Cluster& cluster, MixedVersions& versions, TxnVariant variant, RunResult& result)
-      : cluster_(cluster), versions_(versions), variant_(variant), result_(result) {}
+  TxnRun(Run& run, sim::Cluster& cluster, MixedVersions& versions, TxnVariant variant)
+      : run_(run), cluster_(cluster), versions_(versions), variant_(variant) {}
 
-  void play(Duration length) {
-    run::Observer observer(world_, cluster_, {.every = 20ms, .logs_every = 2s});
-    observer.start();
-    auto played = play_storm(length);
-    if (played) played = during("after the storm", come_to_rest());
-    sum_up(world_, storm_, {}, result_);
+  Result<void> play() {
+    observer_.start();
+    TRY(during("opening the accounts", load_.open_accounts()));
+    const Time end = world_.now() + run_.options.storm;
+    watcher_.start();
+    Actor storm = actor_of(storm_, end);
+    storm.calm = {};  // on time, also during a backup
+    Result<void> played;
+    run_.play({.actors = {actor_of(store_), actor_of(load_, end + 500ms), actor_of(watcher_), actor_of(backup_nodes_),
+                          actor_of(versions_), storm},
+               .run_until = [&](Time until) { played = play_storm(until); },
+               .judge = [&] { judge(played ? during("after the storm", come_to_rest()) : played); }});
+    return {};
+  }
+
+ private:
+  using Saved = std::vector<backup::Record>;
+
+  void judge(const Result<void>& played) {
     result_.operations = load_.exchanges().size();
-    for (const auto& found : {observer.broken(), watcher_.failures()})
-      result_.failures.insert(result_.failures.end(), found.begin(), found.end());
+    run_.add_failures(observer_.broken());
+    run_.add_failures(watcher_.failures());
     versions_.judge(result_.failures);
     if (!played) return result_.failures.push_back(played.error().detail);
     judge_transactions({.exchanges = load_.exchanges(),
@@ -74,23 +87,7 @@ class TxnRun {
     if (result_.marks["sim.txn_done"] == 0) result_.failures.emplace_back("no transaction across partitions was done");
   }
 
- private:
-  using Saved = std::vector<backup::Record>;
-
-  void node_down(NodeId id) {
-    store_.node_down(id);
-    load_.node_down(id);
-    watcher_.node_down(id);
-    backup_nodes_.node_down(id);
-    versions_.node_down(id);
-  }
-
-  Result<void> play_storm(Duration length) {
-    TRY(during("opening the accounts", load_.open_accounts()));
-    const Time end = world_.now() + length;
-    watcher_.start();
-    load_.start(end + 500ms);
-    storm_.start(end);
+  Result<void> play_storm(Time end) {
     world_.at(end, [this] { storm_.calm(); });
     while (world_.now() < end + 500ms || !versions_.have_all(wire::Feature::two_phase)) {
       world_.run_for(world_.random().between(100ms, 700ms));
@@ -108,7 +105,7 @@ class TxnRun {
         if (replica.counters.contains("intents")) return fail(Code::invalid, "an earlier release has got an intent");
       }
       node->crash(sim::SimDisk::Crash::kill);
-      node_down(id);
+      run_.node_down(id);
       node->set_protocol(wire::protocol_newest);
       return cluster_.restart(id);
     }
@@ -182,10 +179,11 @@ class TxnRun {
     return {};
   }
 
+  Run& run_;
   sim::Cluster& cluster_;
   MixedVersions& versions_;
   TxnVariant variant_;
-  RunResult& result_;
+  RunResult& result_ = run_.result;
   sim::World& world_ = cluster_.world();
   TxnLoad load_{cluster_};
   SimWatcher watcher_{world_, cluster_.nodes(), SinkId(800'000), {.keyspace = "bank", .from = Revision(1)}};
@@ -197,7 +195,8 @@ class TxnRun {
   Storm storm_{cluster_,
                prober_,
                {.gap_max = world_.random().between(700ms, 1800ms), .extra = Extra::transactions},
-               [this](NodeId id) { node_down(id); }};
+               run_.on_down()};
+  run::Observer observer_{world_, cluster_, {.every = 20ms, .logs_every = 2s}};
 };
 
 }  // namespace
@@ -235,26 +234,19 @@ Result<void> await_end_of_transactions(sim::Cluster& cluster, Duration limit) {
   return fail(Code::timeout, why);
 }
 
-RunResult run_transactions(const RunOptions& options) {
-  RunResult result;
-  result.seed = options.seed;
-  const AssertNote note(fmt::format("transactions seed {}", options.seed));
-  const auto variant = static_cast<TxnVariant>(options.seed % 4);
-  sim::World world(options.seed);
-  world.set_narrator(options.narrator);
-  sim::Cluster cluster(world, draw_txn_cluster(world.random(), options, variant));
+Result<void> play_transactions(Run& run) {
+  Rng& random = run.world.random();
+  const auto variant = static_cast<TxnVariant>(run.options.seed % 4);
+  sim::Cluster& cluster = run.make_cluster(draw_txn_cluster(random, run.options, variant));
   MixedVersions versions(
-      cluster, world.random().fork(),
+      cluster, random.fork(),
       variant == TxnVariant::upgrade ? first_protocol_with(wire::Feature::bulk) : wire::protocol_newest);
-  const std::uint32_t partitions = world.random().chance(0.7) ? 3 : 4;
-  auto ready = cluster.found();
-  if (ready) ready = cluster.create_keyspace({.name = "bank", .mode = Mode::cp, .copies = 3, .partitions = partitions});
-  if (ready && variant == TxnVariant::backups)
-    ready = cluster.create_keyspace(
-        {.name = "restored", .mode = Mode::cp, .copies = 1, .partitions = 2, .is_restoring = true});
-  ready ? TxnRun(cluster, versions, variant, result).play(options.storm)
-        : result.failures.push_back("setting up: " + ready.error().detail);
-  return result;
+  std::vector<topology::KeyspaceSpec> keyspaces = {
+      {.name = "bank", .mode = Mode::cp, .copies = 3, .partitions = random.chance(0.7) ? 3U : 4U}};
+  if (variant == TxnVariant::backups)
+    keyspaces.push_back({.name = "restored", .mode = Mode::cp, .copies = 1, .partitions = 2, .is_restoring = true});
+  TRY(run.set_up(keyspaces));
+  return TxnRun(run, cluster, versions, variant).play();
 }
 
 }  // namespace rift::chaos::storm

@@ -1,8 +1,10 @@
-#include "chaos/storm/mixed_run.h"
-
+// A mixed run (`rift sim --with mixed`): years of an ap cluster in some seconds. Keyspaces of all
+// merge policies are written and deleted from (merge_load.h) under the everyday storm, while
+// partitions move and disks fail (mover.h). Owners compare, purge and scrub many times a second. At
+// the end all copies must be equal, all tombstones gone, nothing lost silently, and nothing back
+// from the dead.
 #include <fmt/format.h>
 
-#include "base/assert_note.h"
 #include "chaos/check/zone.h"
 #include "chaos/load/load.h"
 #include "chaos/run/judge.h"
@@ -13,7 +15,7 @@
 #include "chaos/storm/loads/backup_load.h"
 #include "chaos/storm/loads/merge_load.h"
 #include "chaos/storm/loads/redis_load.h"
-#include "chaos/storm/run_end.h"
+#include "chaos/storm/scenario.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -22,7 +24,6 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr Duration mixed_calm_time = seconds(1);
-constexpr Duration mixed_drain_time = seconds(4);
 constexpr Duration backup_period = milliseconds(100);
 
 sim::Cluster::Options draw_cluster(Rng& random, const RunOptions& options) {
@@ -37,16 +38,14 @@ sim::Cluster::Options draw_cluster(Rng& random, const RunOptions& options) {
 }
 
 // The storm needs `bank` and `carts`. Clients of `carts` race for few keys, so its ledger has work.
-Result<void> set_up(sim::Cluster& cluster, bool is_atomic, std::uint32_t partitions) {
-  TRY(cluster.found());
-  TRY(cluster.create_keyspace({.name = "bank", .mode = Mode::cp, .copies = 3}));
-  TRY(cluster.create_keyspace(
-      {.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = partitions, .atomic = is_atomic}));
-  for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces) {
-    TRY(cluster.create_keyspace(
-        {.name = keyspace.name, .mode = Mode::ap, .copies = 3, .partitions = 1, .merge = keyspace.merge}));
-  }
-  return cluster.create_keyspace(RedisLoad::keyspace());
+std::vector<topology::KeyspaceSpec> mixed_keyspaces(bool is_atomic, std::uint32_t partitions) {
+  std::vector<topology::KeyspaceSpec> all = {
+      {.name = "bank", .mode = Mode::cp, .copies = 3},
+      {.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = partitions, .atomic = is_atomic}};
+  for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces)
+    all.push_back({.name = keyspace.name, .mode = Mode::ap, .copies = 3, .partitions = 1, .merge = keyspace.merge});
+  all.push_back(RedisLoad::keyspace());
+  return all;
 }
 
 load::LoadOptions draw_carts(sim::Cluster& cluster, bool is_atomic, Duration length) {
@@ -77,71 +76,58 @@ void judge_atomic(const check::History& history, std::vector<std::string>& failu
 
 }  // namespace
 
-RunResult run_mixed(const RunOptions& options) {
-  RunResult result;
-  result.seed = options.seed;
-  const AssertNote note(fmt::format("mixed seed {}", options.seed));
-  sim::World world(options.seed);
-  world.set_narrator(options.narrator);
-  sim::Cluster cluster(world, draw_cluster(world.random(), options));
+Result<void> play_mixed(Run& run) {
+  const RunOptions& options = run.options;
+  sim::World& world = run.world;
+  sim::Cluster& cluster = run.make_cluster(draw_cluster(world.random(), options));
   const bool is_atomic = world.random().chance(0.25);
   MergeLoad merges(cluster);
   BackupLoad backups(cluster, merges);
   // With many partitions, some moves are queued.
-  auto ready = set_up(cluster, is_atomic, options.seed % 5 == 0 ? 12 : 2);
-  if (ready) ready = backups.set_up();
-  if (!ready) {
-    result.failures.push_back("setting up: " + ready.error().detail);
-    return result;
-  }
+  TRY(run.set_up(mixed_keyspaces(is_atomic, options.seed % 5 == 0 ? 12 : 2)));
+  TRY(backups.set_up());
   const Time start = world.now();
   const Time end = start + options.storm;
-  load::Recorder recorder;
   run::SimStore store(cluster, {}, start);
   const auto carts =
-      MUST(load::Load::create(draw_carts(cluster, is_atomic, options.storm + mixed_calm_time), recorder, store));
-  Prober prober(world, recorder, store, start);
+      MUST(load::Load::create(draw_carts(cluster, is_atomic, options.storm + mixed_calm_time), run.recorder, store));
+  Prober prober(world, run.recorder, store, start);
   RedisLoad redis(cluster);
-  const auto node_down = [&](NodeId id) {
-    store.node_down(id);
-    merges.node_down(id);
-    redis.node_down(id);
-    backups.node_down(id);
-  };
   std::vector<std::string> keyspaces = {"carts"};
   for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces) keyspaces.emplace_back(keyspace.name);
   // Longer pauses than in other runs, because a purge needs moments in which all members answer.
   Storm storm(cluster, prober, {.gap_max = seconds(world.random().chance(0.5) ? 1 : 3), .extra = Extra::mixed},
-              node_down);
-  Mover mover(cluster, keyspaces, node_down);
-  storm.start(end);
-  mover.start(end);
+              run.on_down());
+  Mover mover(cluster, keyspaces, run.on_down());
   // Not beside the loss of a disk, and not in `carts`, whose judge follows each version.
-  Misreader misreader(cluster, options.seed, node_down);
-  misreader.start({mover.may_harm() ? keyspaces.end() : keyspaces.begin() + 1, keyspaces.end()}, end);
-  merges.start(end + mixed_calm_time);
-  redis.start(end + mixed_calm_time);
-  while (world.now() < end) {
-    run::run_load(world, *carts, start, std::min(end, world.now() + backup_period));
-    backups.act();
-  }
-  storm.calm();
-  misreader.calm();
-  run::run_load(world, *carts, start, end + mixed_calm_time);
-  if (!cluster.wait([&] { return carts->open_count() + merges.open_count() == 0; }, mixed_drain_time))
-    result.failures.push_back("operations got no response long after their deadline");
-  await_rest(cluster, mover, &merges, keyspaces, result.failures);
-  backups.judge(result.failures);
-  redis.judge(result.failures);
-  merges.judge(mover.harmed(), result.failures);
-  run::judge_ap(cluster, "carts", recorder.history(), store, result.failures);
-  if (is_atomic) judge_atomic(recorder.history(), result.failures);
-  run::judge_steps(cluster, result.failures);
-
-  result.operations = merges.done_count();
-  result.faults = mover.counts();
-  sum_up(world, storm, recorder.history(), result);
-  return result;
+  Misreader misreader(cluster, options.seed,
+                      {mover.may_harm() ? keyspaces.end() : keyspaces.begin() + 1, keyspaces.end()}, run.on_down());
+  const auto run_until = [&](Time until) {
+    while (until == end && world.now() < end) {
+      run::run_load(world, *carts, start, std::min(end, world.now() + backup_period));
+      backups.act();
+    }
+    run::run_load(world, *carts, start, until);
+  };
+  const auto judge = [&] {
+    std::vector<std::string>& failures = run.result.failures;
+    mover.await_rest(
+        keyspaces, [&] { return merges.find_refusal(); }, failures);
+    backups.judge(failures);
+    redis.judge(failures);
+    merges.judge(mover.harmed(), failures);
+    run::judge_ap(cluster, "carts", run.recorder.history(), store, failures);
+    if (is_atomic) judge_atomic(run.recorder.history(), failures);
+    run::judge_steps(cluster, failures);
+    run.result.operations = merges.done_count();
+  };
+  run.play({.actors = {actor_of(store), actor_of(*carts), actor_of(storm, end), actor_of(mover, end),
+                       actor_of(misreader, end), actor_of(merges, end + mixed_calm_time),
+                       actor_of(redis, end + mixed_calm_time), actor_of(backups)},
+            .run_until = run_until,
+            .calm = mixed_calm_time,
+            .judge = judge});
+  return {};
 }
 
 }  // namespace rift::chaos::storm

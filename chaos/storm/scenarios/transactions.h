@@ -4,11 +4,8 @@
 #pragma once
 
 #include "chaos/sim/cluster.h"
-#include "chaos/storm/runner.h"
 
 namespace rift::chaos::storm {
-
-RunResult run_transactions(const RunOptions& options);
 
 // The status of each partition's leader in `bank`, or nothing if one has none.
 std::optional<std::vector<ReplicaStatus>> bank_leaders(sim::Cluster& cluster);

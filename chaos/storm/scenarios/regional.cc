@@ -1,13 +1,15 @@
-#include "chaos/storm/regional_run.h"
-
+// A run of `rift sim --with regions`: two or three distant regions under the storm and the Mover.
+// Clients use the regional levels, follower reads and max_staleness.
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "base/assert_note.h"
 #include "chaos/run/judge.h"
 #include "chaos/run/observer.h"
-#include "chaos/storm/run_end.h"
+#include "chaos/storm/faults/mover.h"
+#include "chaos/storm/faults/storm.h"
+#include "chaos/storm/loads/merge_load.h"
+#include "chaos/storm/scenario.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -39,16 +41,14 @@ sim::Cluster::Options draw_regions(Rng& random, const RunOptions& options) {
   return cluster;
 }
 
-Result<void> set_up_regions(sim::Cluster& cluster, std::uint32_t copies, bool has_merges) {
-  TRY(cluster.found());
-  TRY(cluster.create_keyspace({.name = "bank", .mode = Mode::cp, .copies = 3, .leader_region = "r1"}));
-  TRY(cluster.create_keyspace({.name = "carts", .mode = Mode::ap, .copies = copies, .partitions = 1}));
-  if (!has_merges) return {};
-  for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces) {
-    TRY(cluster.create_keyspace(
-        {.name = keyspace.name, .mode = Mode::ap, .copies = copies, .partitions = 1, .merge = keyspace.merge}));
-  }
-  return {};
+std::vector<topology::KeyspaceSpec> regional_keyspaces(std::uint32_t copies, bool has_merges) {
+  std::vector<topology::KeyspaceSpec> all = {{.name = "bank", .mode = Mode::cp, .copies = 3, .leader_region = "r1"},
+                                             {.name = "carts", .mode = Mode::ap, .copies = copies, .partitions = 1}};
+  if (!has_merges) return all;
+  for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces)
+    all.push_back(
+        {.name = keyspace.name, .mode = Mode::ap, .copies = copies, .partitions = 1, .merge = keyspace.merge});
+  return all;
 }
 
 // Clients of several levels, which share a few keys.
@@ -82,8 +82,10 @@ class MixedLevels {
       world.run_for(milliseconds(2));
     }
   }
-  bool is_idle() const {
-    return std::ranges::all_of(loads_, [](const auto& load) { return load->open_count() == 0; });
+  std::size_t open_count() const {
+    std::size_t sum = 0;
+    for (const auto& load : loads_) sum += load->open_count();
+    return sum;
   }
 
  private:
@@ -92,60 +94,47 @@ class MixedLevels {
 
 }  // namespace
 
-RunResult run_regional(const RunOptions& options) {
-  RunResult result;
-  result.seed = options.seed;
-  const AssertNote note(fmt::format("regional seed {}", options.seed));
-  sim::World world(options.seed);
-  world.set_narrator(options.narrator);
-  sim::Cluster cluster(world, draw_regions(world.random(), options));
+Result<void> play_regional(Run& run) {
+  const RunOptions& options = run.options;
+  sim::World& world = run.world;
+  sim::Cluster& cluster = run.make_cluster(draw_regions(world.random(), options));
   const bool has_merges = options.seed % 8 == 0;
   MergeLoad merges(cluster);
-  run::SimStore store(cluster, {.tokens = options.seed % 3 == 0}, Time());
-  const auto node_down = [&](NodeId id) {
-    store.node_down(id);
-    merges.node_down(id);
-  };
   std::vector<std::string> keyspaces = {"carts"};
   for (const MergeLoad::Keyspace& keyspace : MergeLoad::keyspaces) {
     if (has_merges) keyspaces.emplace_back(keyspace.name);
   }
-  Mover mover(cluster, keyspaces, node_down);
-  if (const auto ready = set_up_regions(cluster, mover.draw_copies(), has_merges); !ready) {
-    result.failures.push_back("setting up: " + ready.error().detail);
-    return result;
-  }
+  Mover mover(cluster, keyspaces, run.on_down());
+  TRY(run.set_up(regional_keyspaces(mover.draw_copies(), has_merges)));
   const Time start = world.now();
   const Time end = start + options.storm;
   constexpr Duration calm = seconds(2);
-  store.set_start(start);
-  load::Recorder recorder;
-  MixedLevels loads(cluster, recorder, store, options.storm + calm);
-  Prober prober(world, recorder, store, start);
+  run::SimStore store(cluster, {.tokens = options.seed % 3 == 0}, start);
+  MixedLevels loads(cluster, run.recorder, store, options.storm + calm);
+  Prober prober(world, run.recorder, store, start);
   Storm storm(cluster, prober, {.gap_max = seconds(world.random().chance(0.5) ? 1 : 3), .extra = Extra::regions},
-              node_down);
+              run.on_down());
   run::Observer observer(world, cluster, {});
   observer.start();
-  storm.start(end);
-  mover.start(end);
-  if (has_merges) merges.start(end + calm);
-  loads.run(world, start, end);
-  storm.calm();
-  loads.run(world, start, end + calm);
-  if (!cluster.wait([&] { return loads.is_idle() && merges.open_count() == 0; }, seconds(4)))
-    result.failures.push_back("operations got no response long after their deadline");
-  keyspaces.emplace_back("bank");
-  await_rest(cluster, mover, has_merges ? &merges : nullptr, keyspaces, result.failures);
-  run::judge_cp(cluster, "bank", recorder.history(), store.answers(), result.failures);
-  if (has_merges) merges.judge(mover.harmed(), result.failures);
-  run::judge_ap(cluster, "carts", recorder.history(), store, result.failures,
-                {.has_two_replicas_per_region = mover.keeps_two_per_region()});
-  result.failures.insert(result.failures.end(), observer.broken().begin(), observer.broken().end());
-
-  result.operations = merges.done_count();
-  result.faults = mover.counts();
-  sum_up(world, storm, recorder.history(), result);
-  return result;
+  std::vector<Actor> actors = {actor_of(store), actor_of(loads), actor_of(storm, end), actor_of(mover, end)};
+  if (has_merges) actors.push_back(actor_of(merges, end + calm));
+  const auto judge = [&] {
+    std::vector<std::string>& failures = run.result.failures;
+    keyspaces.emplace_back("bank");
+    mover.await_rest(
+        keyspaces, [&] { return has_merges ? merges.find_refusal() : ""; }, failures);
+    run::judge_cp(cluster, "bank", run.recorder.history(), store.answers(), failures);
+    if (has_merges) merges.judge(mover.harmed(), failures);
+    run::judge_ap(cluster, "carts", run.recorder.history(), store, failures,
+                  {.has_two_replicas_per_region = mover.keeps_two_per_region()});
+    run.add_failures(observer.broken());
+    run.result.operations = merges.done_count();
+  };
+  run.play({.actors = actors,
+            .run_until = [&](Time until) { loads.run(world, start, until); },
+            .calm = calm,
+            .judge = judge});
+  return {};
 }
 
 }  // namespace rift::chaos::storm

@@ -1,14 +1,16 @@
-#include "chaos/storm/rolling_run.h"
-
+// A rolling run tests the rule of health/quorum.h. Amid faults, an operator stops a node whenever
+// the rule allows it, and starts it with a later protocol version. While the node is down, each of
+// its partitions must serve a write and a read at MAJORITY. Once the faults have ended, the rule
+// must allow every node to stop. `rift sim --with rolling` runs it.
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "base/assert_note.h"
 #include "base/node_list.h"
 #include "chaos/run/judge.h"
 #include "chaos/storm/faults/lasting_faults.h"
 #include "chaos/storm/faults/mixed_versions.h"
+#include "chaos/storm/scenario.h"
 #include "health/fresh_survey.h"
 #include "health/quorum.h"
 
@@ -50,14 +52,6 @@ load::LoadOptions draw_rolling_load(sim::Cluster& cluster) {
           .length = 1h};
 }
 
-Result<void> set_up_rolling(sim::Cluster& cluster) {
-  TRY(cluster.found());
-  TRY(cluster.create_keyspace({.name = "bank", .mode = Mode::cp, .copies = 3}));
-  TRY(cluster.create_keyspace({.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = 2}));
-  TRY(cluster.create_keyspace({.name = LastingFaults::cp_keyspace, .mode = Mode::cp, .copies = 3}));
-  return cluster.create_keyspace({.name = LastingFaults::ap_keyspace, .mode = Mode::ap, .copies = 3, .partitions = 1});
-}
-
 std::string key_in(const topology::Keyspace& keyspace, PartitionId partition) {
   for (int i = 0;; ++i) {
     if (std::string key = fmt::format("probe{}", i); topology::place(keyspace, key).id == partition) return key;
@@ -66,9 +60,24 @@ std::string key_in(const topology::Keyspace& keyspace, PartitionId partition) {
 
 class RollingRun {
  public:
-  RollingRun(sim::Cluster& cluster, MixedVersions& versions, RunResult& result)
-      : cluster_(cluster), versions_(versions), result_(result) {}
+  RollingRun(Run& run, sim::Cluster& cluster, MixedVersions& versions)
+      : run_(run), cluster_(cluster), versions_(versions) {}
 
+  void play() {
+    const auto play_rounds = [this](Time) {
+      demand_recovery();
+      for (Duration spent{}; spent < run_.options.storm && result_.passed(); spent += storm_time_per_round) {
+        play_round();
+        demand_recovery();
+        if (spent == Duration()) try_new_features();
+      }
+    };
+    run_.play({.actors = {actor_of(store_), actor_of(probes_), actor_of(versions_)},
+               .run_until = play_rounds,
+               .judge = [this] { judge(); }});
+  }
+
+ private:
   void play_round() {
     note(faults_.inject(/*is_healthy=*/true));
     if (world().random().chance(0.4)) note(faults_.inject(/*is_healthy=*/false));
@@ -104,23 +113,16 @@ class RollingRun {
       return load_->open_count() == 0 && run::has_converged(cluster_, "bank") && run::has_converged(cluster_, "carts");
     };
     if (!cluster_.wait(is_at_rest, 15s)) result_.failures.emplace_back("the cluster has not converged");
-    run::judge_cp(cluster_, "bank", recorder_.history(), store_.answers(), result_.failures);
-    run::judge_ap(cluster_, "carts", recorder_.history(), store_, result_.failures);
-    result_.operations = recorder_.history().operations.size();
-    result_.history = recorder_.history();
+    run::judge_cp(cluster_, "bank", run_.recorder.history(), store_.answers(), result_.failures);
+    run::judge_ap(cluster_, "carts", run_.recorder.history(), store_, result_.failures);
+    versions_.judge(result_.failures);
   }
 
- private:
   sim::World& world() { return cluster_.world(); }
   void run_for(Duration time) { run::run_load(world(), *load_, start_, world().now() + time); }
   void note(const std::string& what) {
     ++result_.faults[what];
     world().tell("rolling: " + what);
-  }
-  void node_down(NodeId id) {
-    store_.node_down(id);
-    probes_.node_down(id);
-    versions_.node_down(id);
   }
 
   Result<StatusReply> report_of(NodeId id) {
@@ -174,9 +176,9 @@ class RollingRun {
     note("stopped");
     if (world().random().chance(0.5)) {
       node.crash(sim::SimDisk::Crash::kill);
-      node_down(id);
+      run_.node_down(id);
     } else {
-      node.executor().post([this, &node] { node.stop_cleanly([this, &node] { node_down(node.id()); }); });
+      node.executor().post([this, &node] { node.stop_cleanly([this, &node] { run_.node_down(node.id()); }); });
       while (node.is_up()) run_for(rolling_step);
     }
     for (const caller::Operation& probe : unserved_of(probes_for(id))) {
@@ -230,49 +232,29 @@ class RollingRun {
     return unserved;
   }
 
+  Run& run_;
   sim::Cluster& cluster_;
   MixedVersions& versions_;
-  RunResult& result_;
+  RunResult& result_ = run_.result;
   const Time start_ = world().now();
-  load::Recorder recorder_;
   run::SimStore store_{cluster_, {}, start_};
   run::SimStore probes_{cluster_, {.retry = false, .deduplicate = false, .keeps_answers = false}, start_};
-  std::unique_ptr<load::Load> load_ = load::Load::create(draw_rolling_load(cluster_), recorder_, store_).value();
-  LastingFaults faults_{
-      cluster_,
-      probes_,
-      {.down = [this](NodeId id) { node_down(id); }, .run = [this](Duration time) { run_for(time); }}};
+  std::unique_ptr<load::Load> load_ = load::Load::create(draw_rolling_load(cluster_), run_.recorder, store_).value();
+  LastingFaults faults_{cluster_, probes_, {.down = run_.on_down(), .run = [this](Duration time) { run_for(time); }}};
 };
 
 }  // namespace
 
-RunResult run_rolling(const RunOptions& options) {
-  RunResult result;
-  result.seed = options.seed;
-  const AssertNote note(fmt::format("rolling seed {}", options.seed));
-  sim::World world(options.seed);
-  world.set_narrator(options.narrator);
-  sim::Cluster cluster(world, draw_rolling_cluster(world.random(), options));
-  MixedVersions versions(cluster, world.random().fork(),
-                         options.seed % 2 == 1 ? wire::protocol_oldest : wire::protocol_newest);
-  if (const auto ready = set_up_rolling(cluster); !ready) {
-    result.failures.push_back("setting up: " + ready.error().detail);
-    return result;
-  }
-  RollingRun rolling(cluster, versions, result);
-  rolling.demand_recovery();
-  for (Duration spent{}; spent < options.storm && result.passed(); spent += storm_time_per_round) {
-    rolling.play_round();
-    rolling.demand_recovery();
-    if (spent == Duration()) rolling.try_new_features();
-  }
-  rolling.judge();
-  versions.judge(result.failures);
-  result.trace_hash = world.trace_hash();
-  result.events = world.events();
-  result.simulated = world.now().time_since_epoch();
-  result.marks = world.recorder().marks();
-  return result;
+Result<void> play_rolling(Run& run) {
+  sim::Cluster& cluster = run.make_cluster(draw_rolling_cluster(run.world.random(), run.options));
+  MixedVersions versions(cluster, run.world.random().fork(),
+                         run.options.seed % 2 == 1 ? wire::protocol_oldest : wire::protocol_newest);
+  TRY(run.set_up({{.name = "bank", .mode = Mode::cp, .copies = 3},
+                  {.name = "carts", .mode = Mode::ap, .copies = 3, .partitions = 2},
+                  {.name = LastingFaults::cp_keyspace, .mode = Mode::cp, .copies = 3},
+                  {.name = LastingFaults::ap_keyspace, .mode = Mode::ap, .copies = 3, .partitions = 1}}));
+  RollingRun(run, cluster, versions).play();
+  return {};
 }
 
 }  // namespace rift::chaos::storm
