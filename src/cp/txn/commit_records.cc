@@ -12,7 +12,9 @@ struct KeptCommit {
   std::uint64_t bytes = 0;
 };
 
-std::uint32_t slot_of_commit(std::uint64_t number) { return static_cast<std::uint32_t>(number % wire::txn_commits_kept); }
+std::uint32_t slot_of_commit(std::uint64_t number) {
+  return static_cast<std::uint32_t>(number % wire::txn_commits_kept);
+}
 
 std::string key_of_slot(std::uint32_t slot, const State& state) {
   return wire::cp_txn_commit_key(state.space().partition, state.space().generation, slot);

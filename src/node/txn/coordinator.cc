@@ -14,6 +14,7 @@ using wire::TxnBranch;
 using wire::TxnPhase;
 
 constexpr Duration decide_again_after = std::chrono::milliseconds(25);
+constexpr Duration txn_pause_poll = std::chrono::milliseconds(10);
 
 bool was_applied(const Response& response) { return response.receipt.reached != Level::unspecified; }
 
@@ -44,13 +45,26 @@ Coordinator::Coordinator(Coordination& shared, Request request, const topology::
     : shared_(shared),
       request_(std::move(request)),
       txn_(request_, keyspace),
+      keyspace_(keyspace.id),
+      may_write_(has_write(*request_.operands)),
       deadline_(now() + budget_to_pass_on(budget_of(request_))) {
   hold(footprint(request_));
 }
 
 void Coordinator::start() { begin_attempt(false); }
 
+bool Coordinator::is_paused() const {
+  const auto applies = [this](const auto& pause) { return pause.first.first == keyspace_ && now() < pause.second; };
+  return may_write_ && std::ranges::any_of(shared_.paused_until, applies);
+}
+
 void Coordinator::begin_attempt(bool is_in_order) {
+  if (is_paused()) {
+    if (now() + 2 * txn_pause_poll >= deadline_)
+      return refuse(Code::overloaded, "a backup has paused transactions across partitions", "retry");
+    return shared_.loop.call_at(now() + txn_pause_poll,
+                                [self = shared_from_this(), is_in_order] { self->begin_attempt(is_in_order); });
+  }
   const std::size_t parts = txn_.parts().size();
   const auto rounds = static_cast<int>(is_in_order ? parts + 1 : 2);
   const Duration patience = std::min(
@@ -67,7 +81,7 @@ void Coordinator::begin_attempt(bool is_in_order) {
 void Coordinator::prepare(std::size_t part, TxnBranch only) {
   TxnCall call = call_to(part,
                          {.phase = TxnPhase::prepare,
-                          .home = txn_.parts()[txn_.home()].partition,
+                          .home = txn_.parts()[may_write_ ? txn_.home() : part].partition,
                           .patience = attempt_.patience,
                           .waits = attempt_.is_in_order,
                           .branch = only},
@@ -107,7 +121,7 @@ void Coordinator::on_vote(std::size_t part, Response response) {
   if (attempt_.awaited == 0) decide();
 }
 
-// No decide was sent, so this attempt can never commit.
+// No decide that writes was sent, so this attempt can never take effect.
 void Coordinator::give_up_attempt() {
   release();
   if (rank_of(attempt_.refusal->response) == 0 && !attempt_.is_in_order && has_time()) return begin_attempt(true);
@@ -126,11 +140,41 @@ void Coordinator::decide() {
                        .participants = txn_.participants(branch),
                        .write_bytes = wire::write_bytes_of(home.operands)};
   if (request_.op) attempt_.decision.outcome = to_outcome(request_.op->sequence, std::move(response));
-  send_decision();
+  may_write_ ? send_decision() : confirm_reads();
 }
 
+// Each participant commits by itself, if it still has its locks. The home partition records the
+// answer to an operation with an id, so in that case it comes last.
+void Coordinator::confirm_reads() {
+  for (std::size_t part = 0; part < txn_.parts().size(); ++part) {
+    if (part == txn_.home() && request_.op) continue;
+    TxnCall call = call_to(part, {.phase = TxnPhase::decide, .participants = {attempt_.decision.participants[part]}},
+                           std::min(deadline_, now() + attempt_.patience));
+    if (part == txn_.home()) call.level = request_.level;
+    send(part, std::move(call), &Coordinator::on_confirmed);
+  }
+  if (attempt_.awaited == 0) send_decision();
+}
+
+void Coordinator::on_confirmed(std::size_t part, Response response) {
+  const auto reply = reply_in(response);
+  if (reply) attempt_.locked.erase(part);
+  if (reply && reply->is_committed) {
+    note(response, part, "has confirmed its reads");
+    txn_.parts()[part].revision = reply->revision;
+    if (part == txn_.home()) receipt_ = std::move(response.receipt);
+  } else if (!attempt_.refusal) {
+    if (reply) response = rift::refuse({}, Code::overloaded, "it had held its locks for too long", "retry");
+    attempt_.refusal = {.part = part, .response = std::move(response)};
+  }
+  if (attempt_.awaited > 0) return;
+  if (attempt_.refusal) return give_up_attempt();
+  request_.op ? send_decision() : answer_decided();
+}
+
+// The leader may be cut off, and never answer. So one call gets no more than the attempt's patience.
 void Coordinator::send_decision() {
-  TxnCall call = call_to(txn_.home(), attempt_.decision, deadline_);
+  TxnCall call = call_to(txn_.home(), attempt_.decision, std::min(deadline_, now() + attempt_.patience));
   call.level = attempt_.may_be_decided ? Level::majority : request_.level;
   call.op = request_.op;
   if (call.op && attempt_.may_be_decided) call.op->retry = true;
@@ -161,11 +205,17 @@ void Coordinator::on_decided(std::size_t home, Response response) {
 }
 
 // Once a decide may be in the log, only the home partition can tell whether to release the locks.
+// That is no matter if the chosen branch writes nothing.
 void Coordinator::on_undecided(Response response) {
   attempt_.may_be_decided = attempt_.may_be_decided || response.outcome != Outcome::not_done;
   if (!attempt_.may_be_decided) {
     release();
     return pass_on({.part = txn_.home(), .response = std::move(response)});
+  }
+  if (wire::count_writers(attempt_.decision.participants) == 0) {
+    const bool has_home = attempt_.locked.erase(txn_.home()) > 0;
+    release();
+    if (has_home) attempt_.locked.insert(txn_.home());
   }
   if (has_time())
     return shared_.loop.call_at(now() + decide_again_after, [self = shared_from_this()] { self->send_decision(); });

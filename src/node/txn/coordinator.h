@@ -4,6 +4,9 @@
 // The first attempt prepares all participants at once, and waits for no lock. After a conflict, it
 // releases all locks, and takes them again in the order of the partitions, waiting for each. So no
 // cycle of waits can form. Its open calls keep it alive, on the shard's thread.
+//
+// A transaction without any write has nothing to make atomic. So each of its participants is its
+// own home partition, and can end its intent alone.
 #pragma once
 
 #include <memory>
@@ -30,6 +33,8 @@ struct Coordination {
   Duration round_trip{};  // the longest one to another node
   std::size_t held_bytes = 0;
   std::map<std::string, std::uint64_t> counters{};
+  // By keyspace and holder; see Transactions::pause().
+  std::map<std::pair<KeyspaceId, std::uint64_t>, Time> paused_until{};
 };
 
 class Coordinator : public std::enable_shared_from_this<Coordinator> {
@@ -65,6 +70,8 @@ class Coordinator : public std::enable_shared_from_this<Coordinator> {
   void on_vote(std::size_t part, Response response);
   void give_up_attempt();
   void decide();
+  void confirm_reads();
+  void on_confirmed(std::size_t part, Response response);
   void send_decision();
   void on_decided(std::size_t home, Response response);
   void on_undecided(Response response);
@@ -78,6 +85,7 @@ class Coordinator : public std::enable_shared_from_this<Coordinator> {
   void hold(std::size_t bytes);
   Time now() const { return shared_.loop.now().steady; }
   bool has_time() const;
+  bool is_paused() const;
   void pass_on(Refusal refusal);
   void answer_decided();
   void answer(Response response);
@@ -85,6 +93,8 @@ class Coordinator : public std::enable_shared_from_this<Coordinator> {
   Coordination& shared_;
   Request request_;
   SplitTxn txn_;
+  KeyspaceId keyspace_;
+  bool may_write_;
   Time deadline_;
   Attempt attempt_;
   Receipt receipt_;  // of the decision

@@ -16,9 +16,9 @@ class Transactions {
 
   void deliver() { shared_.calls.deliver(); }  // before each Router::flush()
   void tick();                                 // several times a second
-  // For a backup: this node starts no writing transaction across the keyspace's partitions for
-  // `length`, at most txn_pause_max. Each call replaces the last one of `holder`, so 0 ends its
-  // pause. A restart ends it too: the backup must check what it reads.
+  // For a backup: this node begins no attempt of a writing transaction across the keyspace's
+  // partitions for `length`, at most txn_pause_max. Each call replaces the last one of `holder`, so
+  // 0 ends its pause. A restart ends it too: the backup must check what it reads.
   void pause(KeyspaceId keyspace, std::uint64_t holder, Duration length);
 
   bool is_busy() const { return shared_.calls.is_busy(); }
@@ -26,12 +26,10 @@ class Transactions {
 
  private:
   void begin(Request request, const topology::Keyspace& keyspace);
-  void start_unless_paused(const std::shared_ptr<Coordinator>& coordinator, KeyspaceId keyspace);
 
   const MapFollower& map_;
   Coordination shared_;
   TxnRecovery recovery_{shared_};
-  std::map<std::pair<KeyspaceId, std::uint64_t>, Time> paused_until_;
 };
 
 }  // namespace rift::node
