@@ -22,6 +22,7 @@ struct CreateOptions {
   std::string folder;
   std::vector<std::string> keyspaces{};  // empty: all of them, and the users
   bool is_full = false;                  // use no layer of an earlier backup
+  std::optional<Duration> limit{};       // of the wait for open transactions, in each keyspace
 };
 // Adds a backup to the folder. If it fails, the earlier ones are as they were.
 Result<Manifest> create(Client& client, const CreateOptions& options, const Reporter& reporter);

@@ -69,6 +69,7 @@ class Writer {
   Writer(Client& client, const CreateOptions& options, const Reporter& reporter, std::optional<Manifest> earlier,
          std::uint32_t number)
       : nodes_(client),
+        limit_(options.limit.value_or(cut_limit_default)),
         folder_(options.folder),
         reporter_(reporter),
         earlier_(std::move(earlier)),
@@ -87,7 +88,7 @@ class Writer {
     SavedKeyspace saved{.spec = spec_of(keyspace)};
     keys_ = 0;
     unread_.clear();
-    const auto cut = TRY(Cut::take(nodes_, keyspace));
+    const auto cut = TRY(Cut::take(nodes_, keyspace, limit_));
     for (const topology::Partition& partition : keyspace.partitions)
       saved.partitions.push_back(TRY(save(keyspace, partition, *cut)));
     saved.unread.assign(unread_.begin(), unread_.end());
@@ -144,6 +145,7 @@ class Writer {
   }
 
   RemoteNodes nodes_;
+  Duration limit_;
   const std::string folder_;
   const Reporter& reporter_;
   const std::optional<Manifest> earlier_;

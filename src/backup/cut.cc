@@ -8,9 +8,12 @@ namespace rift::backup {
 namespace {
 
 // Each attempt renews the pause. It lasts this long only if the client dies.
-constexpr Duration cut_pause = std::chrono::seconds(3);
-// A pause that brings no cut ends, so that transactions go on. The next one is twice as long.
-constexpr Duration cut_first_pause = std::chrono::seconds(1);
+constexpr Duration cut_pause = std::chrono::seconds(5);
+// By then each attempt that was open at the start of a pause has ended: it may hold its locks for
+// 8 s, and recovery needs the rest. A pause that brings no cut ends, so that transactions go on.
+constexpr Duration cut_drain_time = std::chrono::seconds(12);
+// For a member that does not hear of the pause, waiting longer is of no use. These pauses double.
+constexpr Duration cut_short_pause = std::chrono::seconds(1);
 constexpr Duration cut_rest = std::chrono::seconds(1);
 constexpr Duration cut_poll_min = std::chrono::milliseconds(2);
 constexpr Duration cut_poll_max = std::chrono::milliseconds(100);
@@ -38,20 +41,31 @@ Result<std::unique_ptr<Cut>> Cut::take(Nodes& nodes, const topology::Keyspace& k
 // Finds missing quorums and silent members first, so that no pause has to wait for them.
 Result<void> Cut::pin_within(Duration limit) {
   const Time end = nodes_.now() + limit;
-  for (Duration pause = cut_first_pause;; pause *= 2) {
-    TRY(read_barriers_in_turn());
+  for (Duration short_pause = cut_short_pause;; short_pause *= 2) {
+    TRY(read_barriers());
     members_.clear();
     const auto catalog = nodes_.catalog();
     for (const auto& [node, member] : catalog->members) members_.push_back(member);
     tell_members(DumpAction::keep);
     if (has_older_member_) return {};  // then no transaction spans partitions, which read() checks
-    auto pinned = pin_during_pause(nodes_.now() + std::min(pause, limit));
+    const Duration pause = members_.size() == catalog->members.size() ? cut_drain_time : short_pause;
+    auto pinned = pin_during_pause(std::min(nodes_.now() + pause, end));
     tell_members(DumpAction::pause);
     if (pinned) return {};
     tell_members(DumpAction::release);
-    if (is_lasting(pinned.error()) || nodes_.now() + cut_rest + 2 * pause > end) return pinned;
+    if (is_lasting(pinned.error()) || nodes_.now() + 2 * cut_rest > end) return pinned;
     nodes_.wait(cut_rest);
   }
+}
+
+Result<void> Cut::read_barriers() {
+  std::vector<caller::Operation> reads;
+  reads.reserve(keyspace_.partitions.size());
+  for (const topology::Partition& partition : keyspace_.partitions) reads.push_back(barrier_read(keyspace_, partition));
+  auto read = nodes_.execute(std::move(reads));
+  if (!read) return read_barriers_in_turn();
+  barriers_ = std::move(*read);
+  return {};
 }
 
 // Unlike reads at once, these fit a low rate limit, and name the partition that fails.
@@ -65,25 +79,20 @@ Result<void> Cut::read_barriers_in_turn() {
   return {};
 }
 
+// The last attempt begins after `end`, however long each one takes.
 Result<void> Cut::pin_during_pause(Time end) {
   for (Duration poll = cut_poll_min;; poll = std::min(2 * poll, cut_poll_max)) {
+    const bool is_last = nodes_.now() >= end;
     tell_members(DumpAction::pause, cut_pause);
     auto pinned = pin_once();
-    if (pinned || pinned.error().code != Code::not_ready || nodes_.now() >= end) return pinned;
+    if (pinned || pinned.error().code != Code::not_ready || is_last) return pinned;
     nodes_.wait(poll);
   }
 }
 
 Result<void> Cut::pin_once() {
   const std::vector<Source> before = TRY(ask_partitions(DumpAction::probe));
-  std::vector<caller::Operation> reads;
-  reads.reserve(before.size());
-  for (const topology::Partition& partition : keyspace_.partitions) reads.push_back(barrier_read(keyspace_, partition));
-  if (auto read = nodes_.execute(std::move(reads))) {
-    barriers_ = std::move(*read);
-  } else {
-    TRY(read_barriers_in_turn());
-  }
+  TRY(read_barriers());
   kept_at_ = nodes_.now();
   std::vector<Source> pins = TRY(ask_partitions(DumpAction::pin));
   for (std::size_t i = 0; i < pins.size(); ++i) {

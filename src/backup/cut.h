@@ -11,12 +11,14 @@
 
 namespace rift::backup {
 
+constexpr Duration cut_limit_default = std::chrono::seconds(20);
+
 class Cut {
  public:
   // Tries for about `limit`, and then names the partition in its way. A keyspace that cannot have
   // such transactions needs no call. `nodes` and `keyspace` must outlive the cut.
   static Result<std::unique_ptr<Cut>> take(Nodes& nodes, const topology::Keyspace& keyspace,
-                                           Duration limit = std::chrono::seconds(20));
+                                           Duration limit = cut_limit_default);
   Cut(Nodes& nodes, const topology::Keyspace& keyspace);  // for take()
   ~Cut();                                                 // calls the nodes to release the dumps
   Cut(const Cut&) = delete;
@@ -33,6 +35,7 @@ class Cut {
   };
   bool is_needed() const { return keyspace_.mode == Mode::cp && keyspace_.partitions.size() > 1; }
   Result<void> pin_within(Duration limit);
+  Result<void> read_barriers();
   Result<void> read_barriers_in_turn();
   Result<void> pin_during_pause(Time end);
   Result<void> pin_once();

@@ -9,6 +9,7 @@
 #include "backup/backup.h"
 #include "base/node_list.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
@@ -26,6 +27,7 @@ struct BackupOptions {
   Target target;
   backup::RestoreOptions asked;  // the other verbs use a part of it
   bool is_full = false;
+  std::string limit = "20s";
 };
 
 backup::Reporter reporter_on(Ticker& ticker) {
@@ -125,13 +127,18 @@ Exit show_backup_error(const Context& context, const Error& error, std::string_v
 }
 
 Exit create_backup(const Context& context, const BackupOptions& options) {
+  const auto limit = parse_duration(options.limit);
+  if (!limit) return show_error(context.format, limit.error(), "rift backup create backups --limit 1m");
   const auto client = connect(options.target, context.format);
   if (!client) return show_connect_error(context, options.target, client.error());
   const auto made = [&] {
     Ticker ticker;
-    return backup::create(
-        **client, {.folder = options.asked.folder, .keyspaces = options.asked.keyspaces, .is_full = options.is_full},
-        reporter_on(ticker));
+    return backup::create(**client,
+                          {.folder = options.asked.folder,
+                           .keyspaces = options.asked.keyspaces,
+                           .is_full = options.is_full,
+                           .limit = *limit},
+                          reporter_on(ticker));
   }();
   if (made) return show_backups(context, " is complete", {*made});
   return show_backup_error(context, made.error(),
@@ -233,6 +240,8 @@ void add_backup(CLI::App& app, Context& context) {
   const auto [create_it, created] = add_verb(
       "create", "", "Back up a running cluster; incremental if the directory has an earlier backup", create_backup);
   create_it->add_flag("--full", created->is_full, "Store everything, so that this backup needs no earlier one");
+  create_it->add_option("--limit", created->limit, "Longest wait for the open transactions of a keyspace")
+      ->capture_default_str();
   add_verb("ls", "", "List the backups in a directory", list_backups);
   add_verb("verify", "", "Read an entire backup and verify its checksums and hashes", verify_backup);
   const auto [restore_it, restored] =

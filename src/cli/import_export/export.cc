@@ -8,6 +8,7 @@
 #include "base/durable_file.h"
 #include "base/node_list.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "base/utf8.h"
 #include "base/wall.h"
 #include "chaos/report/words.h"
@@ -30,6 +31,7 @@ struct ExportOptions {
   std::string path = "-";
   std::string format;
   bool has_mark = false;
+  std::string limit = "20s";
 };
 
 std::string json_line(const Item& item, const Bytes& value, const std::string& ttl) {
@@ -127,6 +129,7 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
   if (keyspace == nullptr)
     return rift::fail(Code::unknown_keyspace, fmt::format("there is no keyspace '{}'", options.keyspace));
   if (keyspace->is_restoring) return rift::fail(Code::not_ready, keyspace->name + " is being restored");
+  const Duration limit = TRY(parse_duration(options.limit));
   Exporter exporter = TRY(Exporter::create(options));
   Ticker ticker;
   std::uint64_t pages = 0;
@@ -143,7 +146,7 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
   };
   const auto add = [&](const backup::Record& record) { return exporter.add(record); };
   std::set<NodeId> unread;
-  const auto cut = TRY(backup::Cut::take(nodes, *keyspace));
+  const auto cut = TRY(backup::Cut::take(nodes, *keyspace, limit));
   for (const topology::Partition& partition : keyspace->partitions) {
     const backup::LiveRecords live = TRY(with_progress(cut->read(partition)));
     TRY(with_progress(backup::for_each(live.records, add)));
@@ -184,6 +187,7 @@ void add_export(CLI::App& app, Context& context) {
   verb->add_option("--format", options->format,
                    "File format (default: csv if the file name ends in .csv, otherwise jsonl)")
       ->check(CLI::IsMember({"jsonl", "csv"}));
+  verb->add_option("--limit", options->limit, "Longest wait for open transactions")->capture_default_str();
   verb->add_flag("--bom", options->has_mark, "Write a byte order mark, so that Excel recognizes UTF-8");
   verb->callback([&context, options] { context.exit = run_export(context, *options); });
 }

@@ -52,7 +52,10 @@ struct Transacting final : Nodes {
   }
 
   Time now() override { return time; }
-  void wait(Duration length) override { time += length; }
+  void wait(Duration length) override {
+    time += length;
+    on_wait();
+  }
   std::shared_ptr<const topology::Catalog> catalog() override {
     auto map = std::make_shared<topology::Catalog>();
     map->members[NodeId(1)].node = NodeId(1);
@@ -99,6 +102,7 @@ struct Transacting final : Nodes {
   PartitionId unreadable{};
   Time time{}, kept_at{};
   Duration pause{};
+  std::function<void()> on_wait = [] {};
 };
 
 TEST(Cut, HoldsWholeTransactionsEvenIfNobodyPauses) {
@@ -120,8 +124,18 @@ TEST(Cut, GivesUpAtAStuckIntentAndEndsThePause) {
   const auto cut = Cut::take(nodes, nodes.bank);
   ASSERT_FALSE(cut);
   EXPECT_THAT(cut.error().detail, HasSubstr("bank/0: a transaction is still open, and waits for bank/1"));
-  EXPECT_LE(nodes.time, Time() + seconds(20));
+  EXPECT_LE(nodes.time, Time() + seconds(21));
   EXPECT_EQ(nodes.pause, Duration());
+}
+
+TEST(Cut, KeepsOnePauseUntilTheSlowestTransactionHasEnded) {
+  Transacting nodes;
+  nodes.run(2);
+  nodes.on_wait = [&] {
+    EXPECT_GT(nodes.pause, Duration());
+    if (nodes.time > Time() + seconds(9) && nodes.steps == 2) nodes.run(2);
+  };
+  EXPECT_TRUE(Cut::take(nodes, nodes.bank));
 }
 
 TEST(Cut, KeepsItsDumpsAndReplacesALostOneOnlyWithTheSameTransactions) {
