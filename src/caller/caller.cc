@@ -382,7 +382,7 @@ void Caller::on_wake(Open& open, Time now) {
       return route(open, now);
     case State::in_flight:
       if (open.attempts.empty()) return route(open, now);
-      if (!is_late(open.attempts.back(), now))
+      if (!is_late(open.attempts.back(), now) || may_wait_for_locks(open, now))
         return set_wake(open, std::min(open.deadline, now + options_.attempt_timeout / 2));
       router_.suspect(open.partition, open.attempts.back().node, now);
       return route(open, now);
@@ -395,6 +395,19 @@ bool Caller::is_late(const Attempt& attempt, Time now) const {
   if (is_cheap && !options_.pinned && router_.is_suspect(attempt.node, now)) return true;
   // No other answer can arrive before the announced ones.
   return now >= attempt.late_at && now >= lines_.at(attempt.node).free_at() + options_.attempt_timeout;
+}
+
+// A transaction across partitions may rightly wait for seconds, and its node ends that wait. Another
+// copy would compete with it for the same locks.
+bool Caller::may_wait_for_locks(const Open& open, Time now) const {
+  const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
+  if (open.request.verb != Verb::txn || !open.request.operands || open.is_resolving || keyspace == nullptr)
+    return false;
+  if (router_.is_suspect(open.attempts.back().node, now)) return false;
+  const auto is_elsewhere = [&](const auto& use) { return topology::place(*keyspace, use.key).id != open.partition; };
+  const Operands& txn = *open.request.operands;
+  return std::ranges::any_of(txn.compares, is_elsewhere) || std::ranges::any_of(txn.then_steps, is_elsewhere) ||
+         std::ranges::any_of(txn.else_steps, is_elsewhere);
 }
 
 // True if the operation was only refused so far, and one more refusal would come too late. Then the

@@ -35,7 +35,8 @@ struct Options {
   Duration deadline = limits::request_budget_default;
   // After this time without an answer, an operation that is safe to repeat is sent to another node.
   // An answer to the first copy still counts. The time is extended by what a slow line needs for
-  // the requests and answers under way.
+  // the requests and answers under way. A transaction across partitions is repeated only once its
+  // node is in doubt.
   Duration attempt_timeout = std::chrono::seconds(1);
   // If an operation gets nothing but refusals for this long, it ends with the last of them, even
   // before its deadline.
@@ -162,6 +163,7 @@ class Caller {
   void restart(Open& open, Time now);
   void on_wake(Open& open, Time now);
   bool is_late(const Attempt& attempt, Time now) const;
+  bool may_wait_for_locks(const Open& open, Time now) const;
   bool is_pointless(const Open& open, Time now) const;
   void wait_for_map(Open& open, Time now);
   void set_wake(Open& open, Time wake);

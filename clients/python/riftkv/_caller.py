@@ -36,6 +36,7 @@ T = TypeVar("T")
 BUDGET_MAX = 60.0
 REMEMBERED_FOR = 110.0  # those two minutes, less what the clocks may differ
 ATTEMPT_TIMEOUT = 1.0  # then an operation that is safe to repeat is sent to another node too
+PROBE_TIMEOUT = 0.5
 SLOW_LINE_BYTES_PER_SECOND = 125_000
 REFUSAL_TIME = 0.05  # with less time left, one more copy would only make a known outcome unknown
 # Another ap owner may serve after these.
@@ -69,6 +70,14 @@ def _has_id(keyspace: admin.Keyspace, verb: str | None) -> bool:
 def _is_counted_once(keyspace: admin.Keyspace, operation: kv.Operation) -> bool:
     """Whether this is the only kind of ap write that may be sent again after an unknown outcome."""
     return keyspace.merge == admin.MERGE_COUNTER and operation.HasField("increment") and bool(operation.request_id)
+
+
+def _may_span_partitions(keyspace: admin.Keyspace, txn: kv.TxnOperation) -> bool:
+    def placed_by(key: bytes) -> bytes:
+        tag, closing_brace, _ = key.partition(b"{")[2].partition(b"}")
+        return tag if tag and closing_brace else key
+    keys = [compare.key for compare in txn.compares] + [step.key for step in (*txn.then_steps, *txn.else_steps)]
+    return len(keyspace.partitions) > 1 and len(set(map(placed_by, keys))) > 1
 
 
 def _explain_unknown_level(operation: kv.Operation, reply: kv.Reply) -> None:
@@ -156,11 +165,23 @@ class _Attempts:
 
     async def _follow(self, copy: Copy) -> kv.Reply | None:
         """Returns the result of the operation, or None when it is time for the next copy."""
+        if self._verb == "txn" and _may_span_partitions(self._keyspace, self._operation.txn):
+            await self._wait_while_node_lives(copy)
         last = await self._take(copy.address, copy.due)
         if last is None and not self._unable and not self._open and self._may_send(copy.until) and not self._is_failing_over():
             end = copy.until - 2 * REFUSAL_TIME  # one pause is cut short, for a last copy
             await self._back_off.wait(self, self._sent, self._retry, end if time.monotonic() < end else end + REFUSAL_TIME)
         return last
+
+    async def _wait_while_node_lives(self, copy: Copy) -> None:
+        """Postpones the next copy of a transaction, which would compete with this one for the same locks."""
+        def is_waiting() -> bool:
+            return all(each.reply is None for each in self._open)
+        while is_waiting() and copy.due < copy.until:
+            await self._caller.waits.for_any(self._open, copy.due)
+            if not is_waiting() or self._nodes.is_closed or await self._nodes.probe(copy.address, PROBE_TIMEOUT) is not None:
+                return
+            copy.due = min(time.monotonic() + ATTEMPT_TIMEOUT, copy.until)
 
     def _may_send(self, until: float) -> bool:
         is_used_up = 0 < self._retry.attempts_max <= self._sent or (self._open and not self._is_repeatable)

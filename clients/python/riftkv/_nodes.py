@@ -316,7 +316,7 @@ class Nodes:
         is_write = operation.WhichOneof("verb") not in READS
         if is_write and not self.is_closed and not is_connected(self.channel(address)):
             until = time.monotonic() + timeout
-            if (unreachable := await self._probe(address, timeout if self.is_pinned else timeout / 2)) is not None:
+            if (unreachable := await self.probe(address, timeout if self.is_pinned else timeout / 2)) is not None:
                 return unreachable
             timeout = until - time.monotonic()
         if self.is_closed:
@@ -329,8 +329,8 @@ class Nodes:
             return reply_of(address, error, is_write)
         return reply
 
-    async def _probe(self, address: str, timeout: float) -> kv.Reply | None:
-        """Connects by a call that changes nothing. If that fails, the write is certainly not sent."""
+    async def probe(self, address: str, timeout: float) -> kv.Reply | None:
+        """Connects by a call that changes nothing. Returns a refusal if the node does not answer."""
         call = self.channel(address).unary_unary("/grpc.health.v1.Health/Check")
         try:
             await _ended(call.future(b"", timeout, self.credentials.metadata(address)))
