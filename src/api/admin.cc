@@ -254,16 +254,17 @@ void found(AdminCalls& calls, const v1::FoundRequest& request, TypedCall<v1::Fou
 
 void catalog(AdminCalls& calls, const v1::CatalogRequest&, TypedCall<v1::CatalogRequest, v1::CatalogResponse>& call) {
   const auto age = std::make_shared<Duration>(map_age_unknown);
-  const auto self = std::make_shared<NodeId>();
+  const auto self = std::make_shared<NodeIdentity>();
   auto done = call.done<topology::Catalog>(
       [age, self](v1::CatalogResponse& answer, Result<topology::Catalog>& catalog, const Addresses& addresses) {
         catalog_into(answer, catalog, addresses);
         answer.set_map_age_ms(rpc::whole_milliseconds(*age));
-        answer.set_node(self->value());
+        answer.set_node(self->node.value());
+        answer.set_expelled(self->is_expelled);
       });
   calls.post([age, self, done = std::move(done)](Admin& admin) {
     // Answers before it returns.
-    admin.identity([self](const Result<NodeIdentity>& known) { *self = known ? known->node : NodeId(); });
+    admin.identity([self](const Result<NodeIdentity>& known) { *self = known.value_or(NodeIdentity()); });
     admin.map_age([&admin, age, done](const Result<Duration>& known_age) {
       *age = known_age.value_or(map_age_unknown);
       admin.catalog(done);

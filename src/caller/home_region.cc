@@ -29,6 +29,10 @@ void HomeRegion::observe(const topology::Catalog& newest, NodeId source) {
   members_.clear();
   is_in_effect_ = topology::has_regions(newest) && (!name_.empty() || first_source_ != NodeId());
   if (!is_in_effect_) return;
+  if (!is_named_ && !check_region(newest, name_)) {
+    name_.clear();
+    first_source_ = source;
+  }
   if (name_.empty()) name_ = topology::region_of(newest, first_source_);
   if (name_.empty()) name_ = topology::region_of(newest, source);
   for (const auto& [node, member] : newest.members) {

@@ -1,7 +1,8 @@
 // The region of a client, and the members that are in it. No I/O; used by Caller.
 //
 // An unnamed region is that of the node which gave the first map. It does not follow later maps:
-// reads at LOCAL_MAJORITY see the client's writes only while it stays in one region.
+// reads at LOCAL_MAJORITY see the client's writes only while it stays in one region. But it
+// changes once the cluster has given up that whole region.
 #pragma once
 
 #include <string>
@@ -18,7 +19,7 @@ Result<void> check_region(const topology::Catalog& catalog, const std::string& n
 
 class HomeRegion {
  public:
-  explicit HomeRegion(std::string name) : name_(std::move(name)) {}
+  explicit HomeRegion(std::string name) : is_named_(!name.empty()), name_(std::move(name)) {}
 
   // `source` is the node that has just returned a map; 0 if it is unknown.
   void observe(const topology::Catalog& newest, NodeId source);
@@ -32,6 +33,7 @@ class HomeRegion {
   void put_first(std::vector<NodeId>& nodes) const;
 
  private:
+  bool is_named_;
   std::string name_;
   NodeId first_source_;  // the cluster may get its regions later
   bool is_in_effect_ = false;

@@ -23,8 +23,8 @@ struct MapFetch::Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::CatalogResponse>> reader;
 };
 
-MapFetch::MapFetch(Loop& loop, const Dialer& dialer, Done done)
-    : loop_(loop), dialer_(dialer), done_(std::move(done)) {}
+MapFetch::MapFetch(Loop& loop, const Dialer& dialer, bool is_pinned, Done done)
+    : loop_(loop), dialer_(dialer), is_pinned_(is_pinned), done_(std::move(done)) {}
 MapFetch::~MapFetch() { ASSERT(call_ == nullptr); }
 
 void MapFetch::start(const std::string& address, const std::shared_ptr<grpc::Channel>& channel, Duration deadline) {
@@ -47,6 +47,8 @@ void MapFetch::finished(bool) {
   const auto call = std::move(call_);
   v1::CatalogResponse& answer = call->answer;
   if (!call->status.ok()) return done_(Failed(to_read_error(call->status)), map_age_unknown, NodeId());
+  if (answer.expelled() && !is_pinned_)
+    return done_(fail(Code::not_ready, "the cluster has expelled this node"), map_age_unknown, NodeId());
   keep_known_parts(*answer.mutable_catalog());
   // Earlier releases do not name themselves, but the cluster may get regions later.
   for (const v1::Member& member : answer.catalog().members()) {

@@ -27,7 +27,8 @@ class MapFetch {
   // Also gets what the node has reported: the age of the map, and its id (0 in earlier releases).
   using Done = std::function<void(Result<topology::Catalog>, Duration, NodeId)>;
 
-  MapFetch(Loop& loop, const Dialer& dialer, Done done);
+  // Only a pinned client takes the map of an expelled node.
+  MapFetch(Loop& loop, const Dialer& dialer, bool is_pinned, Done done);
   ~MapFetch();
 
   bool is_running() const { return call_ != nullptr; }
@@ -42,6 +43,7 @@ class MapFetch {
 
   Loop& loop_;
   const Dialer& dialer_;
+  bool is_pinned_;
   Done done_;
   std::unique_ptr<Call> call_;
   Tag<MapFetch> finished_{this, &MapFetch::finished};

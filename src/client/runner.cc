@@ -93,7 +93,7 @@ Runner::Runner(ClientOptions options, Dialer dialer)
                .preference = options_.prefers_one_node ? random_seed() : 0,
                .region = options_.region},
               Rng(random_seed())),
-      map_fetch_(loop_, dialer_,
+      map_fetch_(loop_, dialer_, !options_.pin.empty(),
                  [this](Result<topology::Catalog> map, Duration age, NodeId source) {
                    map_fetched(std::move(map), age, source);
                  }),

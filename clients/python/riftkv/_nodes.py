@@ -162,8 +162,9 @@ class Nodes:
         self.keyspaces: dict[str, admin.Keyspace] = {}
         self._partitioned: set[str] = set()
         self._address_of: dict[int, str] = {}
-        #: If unnamed, that of the node which gave the first map. Later maps do not change it.
+        #: If unnamed, that of the node which gave the first map. It changes only if the whole region is gone.
         self.region = region
+        self._is_region_named = bool(region)
         self.first_source = 0  # that node; the cluster may get its regions later
         self._regions: list[str] = []  # empty until every member has one
         self.on_new_map: Callable[[], None] = lambda: None
@@ -262,7 +263,8 @@ class Nodes:
                 call = self.channel(address).unary_unary("/riftkv.v1.AdminService/Catalog", *_coders(admin.CatalogResponse))
                 asked = call.future(admin.CatalogRequest(), min(patience, left), self.credentials.metadata(address))
                 fetched = await _ended(asked)
-                why_not = self._why_not(fetched.catalog)
+                is_outdated = fetched.expelled and not self.is_pinned
+                why_not = "the cluster has expelled this node" if is_outdated else self._why_not(fetched.catalog)
                 if not why_not:
                     self._take_map(fetched.catalog)
                     # Earlier releases do not name themselves, but the cluster may get regions later.
@@ -302,7 +304,7 @@ class Nodes:
         self.first_source = self.first_source or source
         labels = {member.node: member.region for member in self.map.members if member.state != admin.MEMBER_STATE_LOST}
         self._regions = sorted(set(labels.values())) if all(labels.values()) else []
-        if self._regions and not self.region:
+        if self._regions and not self._is_region_named and self.region not in self._regions:
             self.region = labels.get(self.first_source) or labels.get(source) or self._regions[0]
 
     def _why_not(self, fetched: admin.Catalog) -> str:

@@ -53,7 +53,11 @@ struct Node::CatalogAttempt {
   Time deadline{};
 };
 
-void Node::identity(Done<NodeIdentity> done) { done(identity_); }
+void Node::identity(Done<NodeIdentity> done) {
+  NodeIdentity known = identity_;
+  known.is_expelled = peers_.expelled_by() != NodeId();
+  done(std::move(known));
+}
 
 void Node::catalog(Done<topology::Catalog> done) {
   if (!map_.catalog()) {

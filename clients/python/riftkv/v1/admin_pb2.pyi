@@ -91,14 +91,16 @@ class CatalogRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class CatalogResponse(_message.Message):
-    __slots__ = ["catalog", "map_age_ms", "node"]
+    __slots__ = ["catalog", "expelled", "map_age_ms", "node"]
     CATALOG_FIELD_NUMBER: _ClassVar[int]
+    EXPELLED_FIELD_NUMBER: _ClassVar[int]
     MAP_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     catalog: Catalog
+    expelled: bool
     map_age_ms: int
     node: int
-    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., node: _Optional[int] = ...) -> None: ...
+    def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ..., map_age_ms: _Optional[int] = ..., node: _Optional[int] = ..., expelled: bool = ...) -> None: ...
 
 class ChangeMembersRequest(_message.Message):
     __slots__ = ["change"]
