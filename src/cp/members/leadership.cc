@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "cp/members/succession.h"
+
 namespace rift::cp {
 namespace {
 
@@ -77,8 +79,25 @@ std::optional<NodeId> Leadership::best_successor(Time now, LogIndex enough) cons
   return best;
 }
 
+// A voter in the keyspace's leader region that can take over at once.
+std::optional<NodeId> Leadership::successor_at_home(Time now) const {
+  if (!core_.view) return std::nullopt;
+  std::vector<NodeId> able;
+  for (const auto& peer : core_.raft.peers()) {
+    const Lag lag = core_.lag.lag_behind(peer.match);
+    const bool is_close =
+        peer.match >= core_.raft.commit() || (!lag.is_more && lag.time < core_.options.raft.heartbeat_interval);
+    if (is_close && core_.raft.config()->stays_voter(peer.node) && core_.is_active(peer, now) &&
+        !core_.view->full.contains(peer.node))
+      able.push_back(peer.node);
+  }
+  return first_in_leader_region(std::move(able), core_.options.partition, *core_.view);
+}
+
+// Other reasons than a stop may hold for the successor too. They need the circle of best_successor().
 bool Leadership::transfer(raft::Reason why, Round& round, LogIndex enough) {
-  const auto to = best_successor(round.context.now, enough);
+  auto to = why == raft::Reason::stopping ? successor_at_home(round.context.now) : std::nullopt;
+  if (!to) to = best_successor(round.context.now, enough);
   if (!to || !core_.raft.transfer(*to, round.context, why)) return false;
   MARK(round.turn.recorder(), "cp.hand_over");
   LOG_INFO(round.turn.log(), "cp.hand_over", "group={} to={} reason={}", core_.options.name, to_string(*to),

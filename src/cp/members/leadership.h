@@ -41,6 +41,7 @@ class Leadership {
     Time found{};
   };
   bool have_all_voters(LogIndex index) const;
+  std::optional<NodeId> successor_at_home(Time now) const;
   std::optional<NodeId> best_successor(Time now, LogIndex enough) const;
 
   Core& core_;

@@ -25,6 +25,18 @@ std::vector<NodeId> order_of_succession(std::vector<NodeId> voters, PartitionId 
   return voters;
 }
 
+std::optional<NodeId> first_in_leader_region(std::vector<NodeId> voters, PartitionId partition,
+                                             const topology::View& view) {
+  if (voters.empty() || !view.catalog) return std::nullopt;
+  const NodeId first = order_of_succession(std::move(voters), partition, view).front();
+  for (const auto& [name, keyspace] : view.catalog->keyspaces) {
+    const bool is_there =
+        !keyspace.leader_region.empty() && topology::region_of(*view.catalog, first) == keyspace.leader_region;
+    if (is_there && std::ranges::count(keyspace.partitions, partition, &topology::Partition::id) > 0) return first;
+  }
+  return std::nullopt;
+}
+
 Result<void> replace_if_leader(NodeId gone, Core& core, Round& round) {
   if (core.raft.leader() != gone || !core.has_copy() || core.health == Health::recovering) return {};
   std::vector<NodeId> voters = core.raft.config()->all_voters();
