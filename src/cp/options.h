@@ -31,6 +31,7 @@ struct Options {
   std::uint32_t refounded = 0;  // quorum recoveries that this group has been through
   // While this many entries are uncommitted, further writes wait in the write queue.
   std::uint64_t uncommitted_entries_max = cp::uncommitted_entries_max;
+  bool keeps_proof = false;  // of its freshness, even without reads (read/freshness.h)
   topology::ViewPtr view{};  // at the start; Core::view is the current one
   bool check_invariants = false;
 };

@@ -27,6 +27,13 @@ class Freshness {
   // After a read with max_staleness, queries go on for this long, so that the next finds a proof.
   static constexpr Duration demand_lifetime = std::chrono::minutes(1);
 
+  // Without any read, a replica renews its proof at the first tick after these times. So a first
+  // read can be served behind a cut. The idle one spares sleeping groups most of their wakes.
+  static constexpr Duration routine_busy = std::chrono::seconds(1);
+  static constexpr Duration routine_idle = std::chrono::seconds(15);
+
+  bool is_routine_due(LogIndex applied, Time now) const;
+  void note_routine(LogIndex applied) { applied_at_routine_ = applied; }
   bool wants_probe(Time now) const;  // for a read of level ONE
   void demand(Duration max_staleness, Time now);
   Time next_refresh() const { return next_refresh_; }
@@ -63,6 +70,7 @@ class Freshness {
   Time strictest_until_ = Time::min();
   Time demanded_until_ = Time::min();
   Time next_refresh_ = Time::max();
+  LogIndex applied_at_routine_{};
   Time last_sent_ = Time::min();
   std::deque<Proof> proofs_;   // not applied yet, oldest first
   std::optional<Time> since_;  // the applied state holds every write acknowledged before this

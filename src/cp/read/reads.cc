@@ -76,8 +76,16 @@ std::optional<Duration> Reads::bound_within(const Request& request, Time now) {
   return *bound + 2 * *bound / limits::clock_drift_one_in <= request.max_staleness ? bound : std::nullopt;
 }
 
+bool Reads::needs_proof(Time now) const {
+  return core_.options.keeps_proof && freshness_.is_routine_due(core_.applier.index(), now);
+}
+
 Result<void> Reads::keep_fresh(Round& round) {
-  if (!freshness_.take_refresh(core_.applier.index(), round.context.now) || core_.health != Health::good) return {};
+  const Time now = round.context.now;
+  const bool is_due = freshness_.take_refresh(core_.applier.index(), now) || needs_proof(now);
+  if (!is_due || core_.health != Health::good) return {};
+  (void)freshness_.bound(core_.applier.index(), now);  // makes room for further proofs
+  freshness_.note_routine(core_.applier.index());
   return probe_freshness(round);
 }
 

@@ -41,6 +41,7 @@ class Reads {
   // Repeats queries that have waited too long: the query or its answer may be lost.
   void repeat_queries(Round& round);
   Result<void> keep_fresh(Round& round);  // for reads with max_staleness; due at next_repeat()
+  bool needs_proof(Time now) const;       // the next keep_fresh() sends a routine query
   void state_replaced() { freshness_.forget(); }
 
   void refuse_expired(Turn& turn);

@@ -67,6 +67,7 @@ Result<std::unique_ptr<Replica>> open_cp(const ReplicaSeed& seed, Turn& turn) {
   options.watch = seed.cp.watch;
   options.verify_every = seed.cp.verify_every;
   options.before = revision_before(seed.partition);
+  options.keeps_proof = seed.partition.id != topology::system_partition;
   options.spread_after = seed.cp.spread_after;
   options.refounded = times_refounded(TRY(group_generation(seed.partition.id, turn)));
   return std::unique_ptr<Replica>(TRY(cp::CpReplica::create(std::move(options), turn)));
