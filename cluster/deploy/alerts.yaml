@@ -11,6 +11,20 @@ groups:
       # The nodes without any link, while other nodes have one.
       - record: rift:isolated
         expr: max by (job, to) (rift:link_directions) == 0 and on (job) rift:link_directions > 0
+      # The members that no peer hears, and of which Prometheus gets no metrics.
+      - record: rift:unheard
+        expr: >-
+          max by (job, from) (rift_link_up) == 0
+            unless on (job, from) label_replace(rift_link_up, "from", "$1", "to", "(.+)")
+      # For those that are no longer targets. The next rule has the others.
+      - alert: RiftNodeDown
+        expr: >-
+          rift:unheard unless on (job) (count by (job) (up{job="rift"} == 0) >= count by (job) (rift:unheard))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No peer hears {{ $labels.from }}, and Prometheus does not scrape it."
+          remedy: "Restart or replace the node; see docs/guides/operate.md."
       - alert: RiftNodeDown
         expr: up{job="rift"} == 0
         for: 1m

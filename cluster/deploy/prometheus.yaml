@@ -13,7 +13,7 @@ scrape_configs:
       server_name: riftkv  # in every node's certificate, whatever its address
     authorization:
       credentials_file: prometheus.token
-    # A fixed list, because a node that has vanished must raise an alert.
+    # With a fixed list, an alert fires even if all nodes vanish.
     static_configs:
       # compose.yaml, from the host:
       - targets: ["127.0.0.1:8001", "127.0.0.1:8002", "127.0.0.1:8003"]
