@@ -16,11 +16,14 @@ Result<void> check_knows_regions(const NodeStatus& status) {
 
 Result<topology::Catalog> label_members(const Members& members, const std::vector<NodeId>& nodes,
                                         const std::string& region) {
-  const Survey survey = TRY(members.survey());
+  const Survey survey = TRY(members.survey_of_links());
   topology::Catalog map = survey.catalog;
   // A mistake in the last name must not leave the command half done.
-  for (const NodeId node : nodes) TRY(topology::label_member(map, node, region));
-  if (!topology::names_regions(map)) {
+  for (const NodeId node : nodes) {
+    map = TRY(topology::label_member(map, node, region));
+    TRY(check_keeps_service(survey, map));
+  }
+  if (!topology::names_regions(survey.catalog)) {
     for (const auto& [node, reply] : survey.nodes) {
       if (reply) TRY(check_knows_regions(reply->status));
     }

@@ -10,7 +10,8 @@ namespace rift::admin {
 // request without a word, and cannot read a cluster map that has them.
 Result<void> check_knows_regions(const NodeStatus& status);
 
-// Changes the map once for each node. An empty `region` removes their labels.
+// Changes the map once for each node. An empty `region` removes their labels. Refused if
+// requests at a default level would then fail.
 Result<topology::Catalog> label_members(const Members& members, const std::vector<NodeId>& nodes,
                                         const std::string& region);
 

@@ -1,7 +1,6 @@
 // The part of Members that handles nodes lost for good: what is left, and how to continue from it.
 #include <algorithm>
 #include <set>
-#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -10,7 +9,6 @@
 
 #include "admin/members.h"
 #include "base/node_list.h"
-#include "base/steady.h"
 #include "health/replica_state.h"
 #include "topology/owners.h"
 #include "topology/regions.h"
@@ -18,8 +16,6 @@
 namespace rift::admin {
 namespace {
 
-// Includes an election before the map can change.
-constexpr auto recovery_limit = std::chrono::seconds(15);
 constexpr auto step_down_limit = std::chrono::seconds(10);
 constexpr auto step_down_poll = std::chrono::milliseconds(100);
 
@@ -204,8 +200,8 @@ void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
     return;
   }
   plan.consequences.push_back(
-      fmt::format("{}: {} of {} replicas are left{}, and quorums will count only the survivors; writes stored only on "
-                  "{} are lost{}",
+      fmt::format("{}: {} of {} replicas are left{}, and quorums will count only the survivors once all of them have "
+                  "resynced; writes stored only on {} are lost{}",
                   group.name, left, group.owners.size(), reports.aside(), names_of(plan.loss.lost),
                   next.empty() ? "; " + restore_advice(survey, group, reports) : ""));
 }
@@ -336,6 +332,17 @@ std::vector<std::string> join_partitions(const Survey& survey, const std::vector
   return joined;
 }
 
+void note_missing_cp_replicas(const Survey& survey, LossPlan& plan) {
+  Nodes left = topology::active_members(survey.catalog);
+  std::erase_if(left, [&](NodeId node) { return holds(plan.loss.lost, node); });
+  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
+    if (keyspace.mode == Mode::ap || keyspace.id == topology::system_keyspace || keyspace.copies <= left.size())
+      continue;
+    plan.consequences.push_back(fmt::format(
+        "{} keeps its replication factor {}: add nodes, then run `rift keyspace rebalance`", name, keyspace.copies));
+  }
+}
+
 void note_members_that_stay(const Survey& survey, LossPlan& plan) {
   for (const auto& [node, member] : survey.catalog.members) {
     const bool is_survivor = std::any_of(plan.loss.survivors.begin(), plan.loss.survivors.end(),
@@ -349,15 +356,14 @@ void note_members_that_stay(const Survey& survey, LossPlan& plan) {
 
 // The survivor refuses to recover `_system` while it knows a leader. A leader that has only just
 // lost its quorum steps down after an election timeout.
-void await_step_down(const std::string& survivor) {
+void await_step_down(Calls& calls, const std::string& survivor) {
   const auto is_led = [](const ReplicaStatus& replica) {
     return replica.partition == topology::system_partition && replica.leader != NodeId();
   };
-  AdminClient admin(survivor);
-  for (const Time end = steady_now() + step_down_limit; steady_now() < end;) {
-    const auto reply = admin.status();
+  for (const Time end = calls.now() + step_down_limit; calls.now() < end;) {
+    const auto reply = calls.status(survivor, Calls::Wait::usual);
     if (!reply || std::ranges::none_of(reply->status.replicas, is_led)) return;
-    std::this_thread::sleep_for(step_down_poll);
+    calls.wait(step_down_poll);
   }
 }
 
@@ -385,6 +391,7 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
     }
   }
   plan.consequences = join_partitions(survey, plan.consequences);
+  note_missing_cp_replicas(survey, plan);
   note_members_that_stay(survey, plan);
   for (const NodeId node : best_informed_first(survey)) {
     if (const NodeStatus* status = survey.status(node); status != nullptr && status->epoch == plan.loss.epoch)
@@ -400,16 +407,16 @@ Result<topology::Catalog> Members::accept(const LossPlan& plan) const {
   Result<topology::Catalog> last = rift::fail(Code::unreachable, "no endpoint was specified");
   if (survivor == plan.loss.survivors.end()) {
     for (const std::string& endpoint : endpoints) {
-      last = AdminClient(endpoint, recovery_limit).recover(plan.loss);
+      last = calls_->recover(endpoint, plan.loss);
       if (last || (last.error().code != Code::unreachable && last.error().code != Code::not_ready)) break;
     }
     return last;
   }
-  const topology::Catalog map = TRY(Members(endpoints).catalog());
+  const topology::Catalog map = TRY(Members(endpoints, limit_, calls_).catalog());
   const topology::Member* member = map.member(survivor->second);
   if (member == nullptr) return rift::fail(Code::invalid, to_string(survivor->second) + " is no longer a member");
-  if (!plan.loss.lost.empty()) await_step_down(member->client_address);
-  return AdminClient(member->client_address, recovery_limit).recover(plan.loss);
+  if (!plan.loss.lost.empty()) await_step_down(*calls_, member->client_address);
+  return calls_->recover(member->client_address, plan.loss);
 }
 
 Result<topology::Catalog> Members::recover(const LossPlan& plan, const Tell& tell) const {

@@ -4,15 +4,13 @@
 #include <chrono>
 #include <iterator>
 #include <optional>
-#include <thread>
 
 #include <fmt/format.h>
 
-#include "admin/kept_connections.h"
 #include "admin/labels.h"
 #include "admin/moves.h"
-#include "base/address.h"
 #include "base/node_list.h"
+#include "health/service.h"
 #include "topology/changes.h"
 #include "topology/owners.h"
 #include "topology/regions.h"
@@ -22,19 +20,14 @@ namespace {
 
 using topology::MemberChange;
 
-// Longer than the nodes' own limits: catalog_budget in node/admin/admin.cc, join_patience in
-// node/admin/members.cc.
-constexpr auto call_limit = std::chrono::seconds(6);
-constexpr auto status_limit = std::chrono::seconds(2);
+// For news of the map to reach the members.
+constexpr auto news_limit = std::chrono::seconds(2);
 // Other processes cannot wake this one, so poll them.
 constexpr auto poll_period = std::chrono::milliseconds(100);
 
-Time steady_now() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
-
 // A survey asks every node about every replica, which clients feel. So long waits look less often.
-void pause_between_surveys(Time waiting_since) {
-  std::this_thread::sleep_for(
-      std::clamp<Duration>((steady_now() - waiting_since) / 2, poll_period, std::chrono::seconds(1)));
+void pause_between_surveys(Calls& calls, Time waiting_since) {
+  calls.wait(std::clamp<Duration>((calls.now() - waiting_since) / 2, poll_period, std::chrono::seconds(1)));
 }
 
 // True if another node may succeed: this one is unreachable, or cannot reach the leader of
@@ -49,26 +42,25 @@ Failed half_done(std::string done, const Error& error, const std::string& finish
 
 // Waits until every other member that answers can reach the new one, which learns of later changes
 // only from then on. Nothing is lost if that takes longer than the limit.
-void await_contact(const topology::Catalog& map, NodeId newcomer) {
-  const auto deadline = std::chrono::steady_clock::now() + status_limit;
-  const auto is_reached_by = [newcomer](const topology::Member& member) {
-    const auto asked = AdminClient(member.client_address, status_limit).status();
+void await_contact(Calls& calls, const topology::Catalog& map, NodeId newcomer) {
+  const Time deadline = calls.now() + news_limit;
+  const auto is_reached_by = [&](const topology::Member& member) {
+    const auto asked = calls.status(member.client_address, Calls::Wait::brief);
     return !asked || holds(asked->status.reachable, newcomer);
   };
   for (const auto& [node, member] : map.members) {
-    while (node != newcomer && std::chrono::steady_clock::now() < deadline && !is_reached_by(member))
-      std::this_thread::sleep_for(poll_period);
+    while (node != newcomer && calls.now() < deadline && !is_reached_by(member)) calls.wait(poll_period);
   }
 }
 
 // A newcomer that the members refuse would enter the map, and never connect.
-Result<void> check_can_read(const topology::Catalog& map, const std::string& newcomer) {
-  StatusReply reply = TRY(AdminClient(newcomer, call_limit).status());
+Result<void> check_can_read(Calls& calls, const topology::Catalog& map, const std::string& newcomer) {
+  StatusReply reply = TRY(calls.status(newcomer, Calls::Wait::usual));
   if (topology::names_regions(map)) TRY(check_knows_regions(reply.status));
   // Nodes report their protocol version from 8 on, and members first demand 7 or 9.
   const std::uint64_t spoken = std::max<std::uint64_t>(reply.status.counters["protocol"], 8);
   for (const auto& [node, member] : map.members) {
-    auto other = AdminClient(member.client_address, status_limit).status();
+    auto other = calls.status(member.client_address, Calls::Wait::brief);
     if (other && other->status.counters["protocol_demanded"] > spoken)
       return rift::fail(Code::invalid,
                         to_string(reply.status.identity.node) +
@@ -90,12 +82,12 @@ Result<topology::Catalog> ask_any(const std::vector<std::string>& endpoints, Ask
 }
 
 // A former member that left in order knows that it left, and has handed over its ap records.
-Result<void> check_may_return(NodeId node, const topology::Catalog& map, const std::string& address) {
-  const topology::Catalog own = TRY(AdminClient(address).catalog());
+Result<void> check_may_return(Calls& calls, NodeId node, const topology::Catalog& map, const std::string& address) {
+  const topology::Catalog own = TRY(calls.catalog(address, Calls::Wait::usual));
   const topology::Member* self = own.member(node);
   if (own.epoch >= map.epoch || self == nullptr) return {};
   if (self->state == topology::MemberState::leaving) {
-    const StatusReply reply = TRY(AdminClient(address).status());
+    const StatusReply reply = TRY(calls.status(address, Calls::Wait::usual));
     if (std::ranges::count(reply.status.replicas, Mode::ap, &ReplicaStatus::mode) == 0) return {};
   }
   return rift::fail(Code::invalid, fmt::format("{} is a former member, and its old data could revive deleted keys; "
@@ -104,12 +96,14 @@ Result<void> check_may_return(NodeId node, const topology::Catalog& map, const s
 }
 
 // Only an empty data directory replaces that of a member. The node's own map may be the newest.
-Result<void> check_is_empty(const NodeIdentity& identity, const topology::Catalog& map, const std::string& address) {
+Result<void> check_is_empty(Calls& calls, const NodeIdentity& identity, const topology::Catalog& map,
+                            const std::string& address) {
   if (identity.cluster.is_zero()) return {};
   if (identity.cluster != map.cluster)
     return rift::fail(Code::invalid, fmt::format("the node at {} belongs to another cluster", address));
   const std::string name = to_string(identity.node);
-  if (identity.disk == map.member(identity.node)->disk || TRY(AdminClient(address).catalog()).epoch > map.epoch)
+  if (identity.disk == map.member(identity.node)->disk ||
+      TRY(calls.catalog(address, Calls::Wait::usual)).epoch > map.epoch)
     return rift::fail(Code::already_exists,
                       name + " still runs with the same data directory, so there is nothing to replace");
   return rift::fail(Code::invalid, name +
@@ -136,32 +130,33 @@ Result<void> check_not_overloaded(const Survey& survey, NodeId node) {
   return rift::fail(Code::overloaded, to_string(node) + " is running, but is too busy to report its status; try again");
 }
 
-Members::Members(std::vector<std::string> endpoints, Duration limit)
-    : endpoints_(std::move(endpoints)),
-      limit_(limit),
-      for_maps_(std::make_shared<KeptConnections>(call_limit)),
-      for_statuses_(std::make_shared<KeptConnections>(status_limit)) {}
+Result<void> check_keeps_service(const Survey& survey, const topology::Catalog& next) {
+  const auto outage = health::outage_after_change(survey, next);
+  if (!outage) return {};
+  return rift::fail(Code::invalid,
+                    fmt::format("{0}: {1}. First start or reconnect the missing nodes, or give {2} another default "
+                                "level with `rift keyspace alter {2} --read LEVEL --write LEVEL`",
+                                outage->partition, outage->why, outage->keyspace));
+}
+
+Result<void> check_keeps_service(const Survey& survey, const topology::KeyspaceAlteration& change) {
+  const auto next = topology::alter_keyspace(survey.catalog, change);
+  return next ? check_keeps_service(survey, *next) : Result<void>();
+}
+
+Members::Members(std::vector<std::string> endpoints, Duration limit, std::shared_ptr<Calls> calls)
+    : endpoints_(std::move(endpoints)), limit_(limit), calls_(std::move(calls)) {}
 
 Result<topology::Catalog> Members::catalog() const {
-  return ask_any(endpoints_, [this](const std::string& at) { return for_maps_->ask(at, &AdminClient::catalog); });
+  return ask_any(endpoints_, [this](const std::string& at) { return calls_->catalog(at, Calls::Wait::usual); });
 }
 
 Result<topology::Catalog> Members::change(const MemberChange& request) const {
-  return ask_any(endpoints_,
-                 [&](const std::string& at) { return AdminClient(at, call_limit).change_members(request); });
+  return ask_any(endpoints_, [&](const std::string& at) { return calls_->change(at, request); });
 }
 
 Result<topology::Catalog> Members::alter(const topology::KeyspaceAlteration& request) const {
-  return ask_any(endpoints_,
-                 [&](const std::string& at) { return AdminClient(at, call_limit).alter_keyspace(request); });
-}
-
-Result<IdentityReply> Members::identity_of(const std::string& address) const {
-  TRY(check_endpoint(address));
-  AdminClient admin(address, call_limit);
-  if (const auto reached = admin.wait_until_reachable(status_limit); !reached)
-    return rift::fail(Code::unreachable, "no node responds at " + address);
-  return admin.identity();
+  return ask_any(endpoints_, [&](const std::string& at) { return calls_->alter(at, request); });
 }
 
 // Changes the map first, because the new node's own claim does not make it a member. Then sends the
@@ -174,22 +169,21 @@ Result<topology::Catalog> Members::admit(const MemberChange& request, const std:
   const topology::Member* member = changed->member(request.member.node);
   if (member == nullptr || member->disk != request.member.disk)
     return rift::fail(Code::timeout, "a concurrent membership change interfered; check `rift members list`");
-  AdminClient newcomer(address, call_limit);
-  if (const auto joined = newcomer.join(*changed); !joined)
+  if (const auto joined = calls_->join(address, *changed); !joined)
     return half_done(fmt::format("{} was added to the cluster map", to_string(member->node)), joined.error(),
                      "repeat the command to send the cluster map to the node");
-  await_contact(*changed, member->node);
+  await_contact(*calls_, *changed, member->node);
   return changed;
 }
 
 Result<topology::Catalog> Members::add(const std::string& address) const {
-  const IdentityReply newcomer = TRY(identity_of(address));
+  const IdentityReply newcomer = TRY(calls_->identity(address));
   const topology::Catalog map = TRY(survey()).catalog;
   const ClusterId cluster = map.cluster;
   const topology::Member* known = map.member(newcomer.identity.node);
   if (known != nullptr && known->disk != newcomer.identity.disk) {
-    const auto other = AdminClient(known->client_address).identity();
-    if (other && other->identity.disk == known->disk)
+    const auto other = calls_->status(known->client_address, Calls::Wait::usual);
+    if (other && other->status.identity.disk == known->disk)
       return rift::fail(Code::invalid, fmt::format("{} already runs at {}. The node at {} needs another ID: once it is "
                                                    "stopped, move its configuration and data away and set it up again",
                                                    to_string(known->node), known->client_address, address));
@@ -199,8 +193,8 @@ Result<topology::Catalog> Members::add(const std::string& address) const {
                       fmt::format("{} at {} belongs to another cluster, {}", to_string(newcomer.identity.node), address,
                                   to_string(newcomer.identity.cluster)));
   if (known == nullptr && !newcomer.identity.cluster.is_zero())
-    TRY(check_may_return(newcomer.identity.node, map, address));
-  TRY(check_can_read(map, address));
+    TRY(check_may_return(*calls_, newcomer.identity.node, map, address));
+  TRY(check_can_read(*calls_, map, address));
   return admit({.kind = MemberChange::Kind::add,
                 .member = {.node = newcomer.identity.node,
                            .client_address = newcomer.client_address,
@@ -216,12 +210,12 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
   const topology::Member* known = map.member(node);
   if (known == nullptr) return rift::fail(Code::invalid, to_string(node) + " is not a member of this cluster");
   if (address.empty()) address = known->client_address;
-  const IdentityReply newcomer = TRY(identity_of(address));
+  const IdentityReply newcomer = TRY(calls_->identity(address));
   if (newcomer.identity.node != node)
     return rift::fail(Code::invalid, fmt::format("the node at {} is {}, not the member that you are replacing", address,
                                                  to_string(newcomer.identity.node)));
-  TRY(check_is_empty(newcomer.identity, map, address));
-  TRY(check_can_read(map, address));
+  TRY(check_is_empty(*calls_, newcomer.identity, map, address));
+  TRY(check_can_read(*calls_, map, address));
   const topology::Member renewed{.node = node,
                                  .client_address = newcomer.client_address,
                                  .peer_address = newcomer.peer_address,
@@ -239,10 +233,10 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
                                              " still runs with its old data directory: stop it permanently first, or "
                                              "repeat the command with --accept-loss");
       // Owners may be about to hear of the newest map.
-      const auto deadline = std::chrono::steady_clock::now() + status_limit;
+      const Time deadline = calls_->now() + news_limit;
       auto checked = check_replacement(seen, node);
-      while (!checked && std::chrono::steady_clock::now() < deadline) {
-        std::this_thread::sleep_for(poll_period);
+      while (!checked && calls_->now() < deadline) {
+        calls_->wait(poll_period);
         checked = check_replacement(TRY(survey()), node);
       }
       TRY(std::move(checked));
@@ -252,6 +246,8 @@ Result<topology::Catalog> Members::replace(NodeId node, std::string address, OnL
 }
 
 Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const Tell& show) const {
+  const Survey seen = TRY(survey_of_links());
+  if (const auto next = topology::remove_member(seen.catalog, node)) TRY(check_keeps_service(seen, *next));
   auto changed = change({.kind = MemberChange::Kind::remove, .member = {}, .node = node, .instead_of = {}});
   if (!changed) {
     auto map = changed.error().code == Code::invalid ? catalog() : changed;
@@ -265,7 +261,7 @@ Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const T
 
 // `changed` is the map in which the node is leaving, or lost. Returns the last survey.
 Result<Survey> Members::wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const {
-  const Time began = steady_now();
+  const Time began = calls_->now();
   Patience patience(limit_, began);
   std::optional<Departure> last;
   while (true) {
@@ -278,21 +274,21 @@ Result<Survey> Members::wait_until_free(NodeId node, const topology::Catalog& ch
                 " stays a member: its replicas were moving to other nodes, but another command aborted the moves");
       last = departure_of(*seen, node);
       if (last->groups.empty()) return seen;
-      patience.observe(*seen, last->groups, steady_now());
+      patience.observe(*seen, last->groups, calls_->now());
       show(last->progress);
     }
-    if (patience.is_over(steady_now())) {
+    if (patience.is_over(calls_->now())) {
       if (last) return rift::fail(Code::timeout, last->why_stuck);
       return half_done(fmt::format("{} is marked for removal", to_string(node)), seen.error(),
                        fmt::format("to continue, run `rift members remove {}`", to_string(node)));
     }
-    pause_between_surveys(began);
+    pause_between_surveys(*calls_, began);
   }
 }
 
 Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed, const std::set<std::string>& keyspaces,
                                                const Tell& show) const {
-  const Time began = steady_now();
+  const Time began = calls_->now();
   Patience patience(limit_, began);
   while (true) {
     const auto seen = survey_since(changed);
@@ -301,16 +297,16 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
       TRY(check_same_destinations(changed, seen->catalog, keyspaces));
       for (const std::string& name : keyspaces) std::ranges::move(moves_in(*seen, name), std::back_inserter(moves));
       if (moves.empty()) return seen->catalog;
-      patience.observe(*seen, partitions_of(moves), steady_now());
+      patience.observe(*seen, partitions_of(moves), calls_->now());
       show(describe(moves));
     }
-    if (patience.is_over(steady_now())) {
+    if (patience.is_over(calls_->now())) {
       if (!seen)
         return half_done("the new replicas are assigned", seen.error(), "the replicas keep moving in the background");
       return rift::fail(Code::timeout, fmt::format("no progress for {:g} s: {}; the moves continue in the background",
                                                    to_seconds(limit_), describe(moves)));
     }
-    pause_between_surveys(began);
+    pause_between_surveys(*calls_, began);
   }
 }
 

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/calls.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "client/admin.h"
@@ -44,8 +45,6 @@ struct LossPlan {
 // Whether a command may give up acknowledged writes of which no copy is known to be left.
 enum class OnLoss { refuse, accept };
 
-class KeptConnections;
-
 // All members: first those with the newest map, and among them those that reach the most peers. A
 // member that is cut off cannot change the map, and may refuse a change because its own map is old.
 std::vector<NodeId> best_informed_first(const Survey& survey);
@@ -57,19 +56,22 @@ class Members {
 
   // `endpoints` may be any nodes of the cluster. The cluster map names the others. A command gives
   // up after `limit` without progress.
-  explicit Members(std::vector<std::string> endpoints, Duration limit = std::chrono::seconds(30));
+  explicit Members(std::vector<std::string> endpoints, Duration limit = std::chrono::seconds(30),
+                   std::shared_ptr<Calls> calls = make_remote_calls());
 
   // The map of the first endpoint that answers, which may be cut off or removed.
   Result<topology::Catalog> catalog() const;
   Result<topology::Catalog> change(const topology::MemberChange& change) const;
   Result<topology::Catalog> alter(const topology::KeyspaceAlteration& change) const;
   // Asks all members at the same time, and goes by the newest map that one reports. One that does
-  // not answer takes up to two seconds (status_limit in members.cc), and twice that if it had
+  // not answer takes up to two seconds (remote_calls.cc), and twice that if it had
   // answered the last time.
   Result<Survey> survey() const;
   // Repeats the survey until its evidence is newer than `question`, a time of the steady clock
   // (health/fresh_survey.h).
   Result<Survey> fresh_survey(Time question) const;
+  // For check_keeps_service(). It waits for new pings only if a link seems to be down.
+  Result<Survey> survey_of_links() const;
 
   // Adds the node at `address`, which belongs to no cluster yet. If a member answers there, records
   // its new addresses.
@@ -101,21 +103,25 @@ class Members {
   Survey survey_of(topology::Catalog map, health::Reports known = {}) const;
   Survey with_newest_map(Survey seen) const;
   // Sends changes to the active members of `seen`, in the order of best_informed_first().
-  static Members best_informed(const Survey& seen);
+  Members best_informed(const Survey& seen) const;
   Result<Survey> wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
   Result<topology::Catalog> forget_when_free(NodeId node, const topology::Catalog& changed, const Tell& show) const;
-  Result<IdentityReply> identity_of(const std::string& address) const;
   Result<topology::Catalog> admit(const topology::MemberChange& request, const std::string& address) const;
 
   std::vector<std::string> endpoints_;
   Duration limit_;
-  std::shared_ptr<KeptConnections> for_maps_;
-  std::shared_ptr<KeptConnections> for_statuses_;
+  std::shared_ptr<Calls> calls_;
 };
 
 // Checks that the member itself answers at its address, and not another node that has taken it
 // over. Errors: unreachable.
 Result<void> check_identity(const NodeIdentity& identity, const topology::Member& member, const ClusterId& cluster);
+
+// Refuses a change after which requests at a default level would fail (health/service.h). `next` is
+// the survey's map after the change. Errors: invalid.
+Result<void> check_keeps_service(const Survey& survey, const topology::Catalog& next);
+// The same for a keyspace, at its new levels. A change that the map forbids passes: nodes refuse it.
+Result<void> check_keeps_service(const Survey& survey, const topology::KeyspaceAlteration& change);
 
 // A node that refuses its status because it is overloaded still runs, so it must not count as
 // dead. Errors: overloaded.

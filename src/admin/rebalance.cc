@@ -18,6 +18,14 @@ std::vector<std::string> keyspaces_of(const topology::Catalog& map, const Rebala
   return names;
 }
 
+Alter alter_copy_of(const topology::Catalog& map) {
+  return [planned = map](const topology::KeyspaceAlteration& change) mutable {
+    auto altered = topology::alter_keyspace(planned, change);
+    if (altered) planned = *altered;
+    return altered;
+  };
+}
+
 }  // namespace
 
 Result<Rebalancing> rebalance(const topology::Catalog& map, const RebalanceRequest& request, const Alter& alter) {
@@ -47,15 +55,21 @@ Result<Rebalancing> rebalance(const topology::Catalog& map, const RebalanceReque
   return result;
 }
 
-Result<Rebalancing> plan_rebalance(const topology::Catalog& map, const RebalanceRequest& request) {
-  topology::Catalog planned = map;
-  Rebalancing plan = TRY(rebalance(map, request, [&](const auto& change) -> Result<topology::Catalog> {
-    auto altered = topology::alter_keyspace(planned, change);
-    if (altered) planned = *altered;
+// An abort is the way out of a move that blocks requests, so nothing stops it.
+Result<Rebalancing> rebalance(const Members& members, const RebalanceRequest& request, Run run) {
+  const Survey survey = TRY(members.survey_of_links());
+  const Alter alter = run == Run::dry ? alter_copy_of(survey.catalog) : std::bind_front(&Members::alter, &members);
+  Survey planned = survey;
+  Rebalancing done = TRY(rebalance(survey.catalog, request, [&](const auto& change) -> Result<topology::Catalog> {
+    if (change.moves != Moves::abort) TRY(check_keeps_service(planned, change));
+    auto altered = alter(change);
+    // The next keyspace is placed by the load that this one leaves.
+    if (auto next = topology::alter_keyspace(planned.catalog, change); altered && next)
+      planned.catalog = std::move(*next);
     return altered;
   }));
-  plan.map = map;
-  return plan;
+  if (run == Run::dry) done.map = survey.catalog;
+  return done;
 }
 
 }  // namespace rift::admin

@@ -29,7 +29,9 @@ using Alter = std::function<Result<topology::Catalog>(const topology::KeyspaceAl
 // A refusal of a keyspace is an error only if the request names it. An error after the first change
 // has the outcome unknown.
 Result<Rebalancing> rebalance(const topology::Catalog& map, const RebalanceRequest& request, const Alter& alter);
-// Returns what rebalance() would do. Pure.
-Result<Rebalancing> plan_rebalance(const topology::Catalog& map, const RebalanceRequest& request);
+
+// The command. It also refuses a keyspace that the moves would take out of service. Blocking.
+enum class Run : std::uint8_t { for_real, dry };
+Result<Rebalancing> rebalance(const Members& members, const RebalanceRequest& request, Run run = Run::for_real);
 
 }  // namespace rift::admin

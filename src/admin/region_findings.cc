@@ -157,6 +157,10 @@ class RegionExamination {
       report(fmt::format("partitions of {} have one replica in {}, so LOCAL_MAJORITY promises no more than ONE there",
                          keyspace.name, fmt::join(one, ", ")),
              fills_all && regions_with(rebalanced, 1).empty() ? rebalance : more);
+    if (const auto two = regions_with(keyspace, 2); !two.empty())
+      report(fmt::format("partitions of {} have two replicas in {}, so LOCAL_MAJORITY tolerates no failure there",
+                         keyspace.name, fmt::join(two, ", ")),
+             more);
   }
 
   void report_lost_majorities(const Keyspace& keyspace) {

@@ -1,9 +1,6 @@
 // The part of Members that collects the status of all members.
 #include <algorithm>
-#include <future>
-#include <thread>
 
-#include "admin/kept_connections.h"
 #include "admin/members.h"
 #include "health/fresh_survey.h"
 #include "topology/owners.h"
@@ -32,12 +29,12 @@ std::vector<NodeId> best_informed_first(const Survey& survey) {
   return nodes;
 }
 
-Members Members::best_informed(const Survey& seen) {
+Members Members::best_informed(const Survey& seen) const {
   std::vector<std::string> addresses;
   for (const NodeId node : best_informed_first(seen)) {
     if (topology::is_active(seen.catalog, node)) addresses.push_back(seen.catalog.member(node)->client_address);
   }
-  return Members(std::move(addresses));
+  return Members(std::move(addresses), limit_, calls_);
 }
 
 Result<Survey> Members::survey() const { return with_newest_map(survey_of(TRY(catalog()))); }
@@ -48,15 +45,25 @@ Result<Survey> Members::survey_since(const topology::Catalog& changed) const {
 }
 
 Result<Survey> Members::fresh_survey(Time question) const {
-  const auto now = [] { return Time(std::chrono::steady_clock::now().time_since_epoch()); };
   health::FreshSurvey fresh(question);
   Survey seen{.catalog = TRY(catalog()), .nodes = {}, .groups = {}};
   while (true) {
-    const Time begun = now();
+    const Time begun = calls_->now();
     seen = with_newest_map(survey_of(seen.catalog, silent_in(seen)));
-    if (fresh.accepts(seen, {.begun = begun, .ended = now()})) return seen;
-    std::this_thread::sleep_for(health::FreshSurvey::period);
+    if (fresh.accepts(seen, {.begun = begun, .ended = calls_->now()})) return seen;
+    calls_->wait(health::FreshSurvey::period);
   }
+}
+
+Result<Survey> Members::survey_of_links() const {
+  const Time question = calls_->now();
+  Survey seen = TRY(survey());
+  const auto answers = [](const auto& report) { return report.second.has_value(); };
+  const auto reaches_all = [&, up = std::ranges::count_if(seen.nodes, answers)](const auto& report) {
+    return !report.second || std::ssize(report.second->status.reachable) >= up;
+  };
+  if (std::ranges::all_of(seen.nodes, reaches_all)) return seen;
+  return fresh_survey(question);
 }
 
 // The first endpoint may be cut off, or leaving. So go by the newest map that any member reports.
@@ -64,7 +71,7 @@ Survey Members::with_newest_map(Survey seen) const {
   topology::Catalog newest = seen.catalog;
   for (const auto& [node, reply] : seen.nodes) {
     if (!reply || reply->status.epoch <= newest.epoch) continue;
-    if (auto newer = for_statuses_->ask(seen.catalog.member(node)->client_address, &AdminClient::catalog))
+    if (auto newer = calls_->catalog(seen.catalog.member(node)->client_address, Calls::Wait::brief))
       newest = std::move(*newer);
   }
   if (newest.epoch == seen.catalog.epoch) return seen;
@@ -72,16 +79,21 @@ Survey Members::with_newest_map(Survey seen) const {
 }
 
 Survey Members::survey_of(topology::Catalog map, health::Reports known) const {
-  const auto ask = [&](const topology::Member& member) -> Result<StatusReply> {
-    StatusReply reply = TRY(for_statuses_->ask(member.client_address, &AdminClient::status));
-    TRY(check_identity(reply.status.identity, member, map.cluster));
-    return reply;
-  };
-  std::map<NodeId, std::future<Result<StatusReply>>> asked;
+  std::vector<const topology::Member*> asked;
+  std::vector<std::string> addresses;
   for (const auto& [node, member] : map.members) {
-    if (!known.contains(node)) asked[node] = std::async(ask, member);
+    if (known.contains(node)) continue;
+    asked.push_back(&member);
+    addresses.push_back(member.client_address);
   }
-  for (auto& [node, reply] : asked) known.emplace(node, reply.get());
+  std::vector<Result<StatusReply>> replies = calls_->statuses(addresses);
+  for (std::size_t i = 0; i < asked.size(); ++i) {
+    if (replies[i]) {
+      if (const auto same = check_identity(replies[i]->status.identity, *asked[i], map.cluster); !same)
+        replies[i] = Failed(same.error());
+    }
+    known.emplace(asked[i]->node, std::move(replies[i]));
+  }
   return health::make_survey(std::move(map), std::move(known));
 }
 

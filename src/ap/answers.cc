@@ -102,15 +102,15 @@ Result<void> Answers::on_versions(NodeId from, const wire::Versions& versions, T
     return {};
   }
   const auto slot = TRY(core_.records.load(turn, versions.key));
-  const wire::VersionsReply reply{
-      .token = versions.token,
-      .found = slot.held.has_value(),
-      .stamp = slot.stamp(),
-      .tombstone = slot.held && slot.held->kind == causal::Kind::tombstone,
-      .catching_up = core_.catching_up() || slot.is_damaged(),
-      .placement = core_.placement.number(),
-      .digest = slot.held ? digest_of(*slot.held) : 0,
-      .purged_to = slot.held || slot.is_damaged() ? causal::Hlc() : core_.horizon.settled()};
+  const wire::VersionsReply reply{.token = versions.token,
+                                  .found = slot.held.has_value(),
+                                  .stamp = slot.stamp(),
+                                  .tombstone = slot.held && slot.held->kind == causal::Kind::tombstone,
+                                  .catching_up = core_.catching_up() || slot.is_damaged(),
+                                  .placement = core_.placement.number(),
+                                  .digest = slot.held ? digest_of(*slot.held) : 0,
+                                  .purged_to = slot.held || slot.is_damaged() ? causal::Hlc() : core_.horizon.settled(),
+                                  .has_region_data = core_.has_region_data() && !slot.is_damaged()};
   answer(from, !core_.synced(versions.key), reply, turn);
   return {};
 }

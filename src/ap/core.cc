@@ -138,6 +138,7 @@ Response Core::refuse_damaged(RequestId request) const {
 wire::Standing Core::standing() const {
   wire::Standing standing = horizon.standing();
   standing.catching_up = catching_up();
+  if (has_resynced()) standing.resynced_copies = static_cast<std::uint32_t>(placement.copies());
   if (is_resyncing) standing.sealed = {};
   if (records.damage().empty()) return standing;
   standing.catching_up = true;
@@ -186,10 +187,11 @@ void Core::observe(const topology::ViewPtr& view, const Now& now) {
 }
 
 std::size_t Core::owners_to_hear(Level level) const {
-  if (is_regional(level)) return placement.regions().needed(level, owners_lost());
-  const std::size_t needed = owners_needed(level, placement.copies());
-  if (level != Level::majority || copies_relied_on <= placement.copies()) return needed;
-  return std::min(owners_needed(level, copies_relied_on), placement.copies());
+  const std::size_t copies = placement.copies();
+  const std::size_t majority = std::min(owners_needed(Level::majority, copies + owners_lost().size()), copies);
+  if (!is_regional(level)) return level == Level::majority ? majority : owners_needed(level, copies);
+  // A read at EACH_MAJORITY also sees writes at MAJORITY, of which a lost region may have had most.
+  return std::max(placement.regions().needed(level, owners_lost()), level == Level::each_majority ? majority : 0);
 }
 
 std::optional<Response> Core::refuse_out_of_reach(const Request& request, Level level) const {
@@ -199,7 +201,8 @@ std::optional<Response> Core::refuse_out_of_reach(const Request& request, Level 
   const std::size_t needed = hears ? owners_to_hear(level) : placement.needed(level);
   const auto is_reached = [this](NodeId node) { return placement.reaches(node); };
   if (is_regional(level)) {
-    if (const auto few = placement.regions().shortfall(level, is_reached, hears ? owners_lost() : 0)) {
+    if (const auto few =
+            placement.regions().shortfall(level, is_reached, hears ? owners_lost() : RegionQuorums::Lost())) {
       return refuse(request.id, Code::level_unreachable,
                     fmt::format("level {} needs {} of the replicas of {} in {}, but {} can reach {}", to_string(level),
                                 few->needed, options.name, few->region, to_string(self()), few->counted),

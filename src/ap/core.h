@@ -135,6 +135,9 @@ struct Core {
   // This copy may lack writes that it has acknowledged, or hold deleted values. It still stores and
   // reports versions, but does not count toward a level.
   bool catching_up() const { return is_resyncing || horizon.is_behind(); }
+  // It is catching up, but has all that the other owners in its region held. So it counts toward
+  // LOCAL_MAJORITY.
+  bool has_region_data() const { return is_region_resynced && !horizon.is_behind() && placement.reports_resyncs(); }
   wire::Standing standing() const;
   // Whether `node` is in reach, and understands the messages of comparisons and samples.
   bool can_ask(NodeId node) const {
@@ -157,7 +160,15 @@ struct Core {
   std::optional<RegionQuorums::Shortfall> unheard_region(Level level, const auto& is_heard) const {
     return is_regional(level) ? placement.regions().shortfall(level, is_heard, owners_lost()) : std::nullopt;
   }
-  std::size_t owners_lost() const { return copies_relied_on - std::min(copies_relied_on, placement.copies()); }
+  // Those that were lost since this copy last had everything.
+  RegionQuorums::Lost owners_lost() const {
+    const std::size_t count = copies_relied_on - std::min(copies_relied_on, placement.copies());
+    return RegionQuorums::Lost(placement.lost()).last(std::min(count, placement.lost().size()));
+  }
+  // The map counts lost owners, but this copy has fetched what the remaining ones held.
+  bool has_resynced() const {
+    return !placement.lost().empty() && owners_lost().empty() && placement.reports_resyncs();
+  }
   // Passes the view to `placement`, and lengthens options.timers by the distance to the owners.
   void observe(const topology::ViewPtr& view, const Now& now);
   // Refuses the request if fewer nodes are reachable than `level` needs.
@@ -193,8 +204,9 @@ struct Core {
   std::optional<causal::Hlc> ceiling_in_round;
   // Set by Resync while other owners have yet to deliver what this copy has lost.
   bool is_resyncing = false;
-  std::uint64_t losses = 0;     // calls of lose_writes()
-  bool has_new_damage = false;  // Resync has yet to ask the others
+  bool is_region_resynced = false;  // meanwhile, only owners in other regions are awaited
+  std::uint64_t losses = 0;         // calls of lose_writes()
+  bool has_new_damage = false;      // Resync has yet to ask the others
   // The node's last write when this replica began, or last let a live record go. A merged state may
   // lack writes of the lives that began up to here, so these must not go on (update.h).
   std::uint64_t lives_end_at = 0;

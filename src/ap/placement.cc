@@ -55,6 +55,7 @@ void Placement::follow_map(const topology::ViewPtr& view) {
   partition_ = found.partition;
   next_owners_ = partition_->is_move_queued ? std::vector<NodeId>() : partition_->next_owners;
   if (!owners_ || *owners_ != holders) owners_ = std::make_shared<const std::vector<NodeId>>(holders);
+  lost_ = topology::lost_owners_of(*keyspace_, *partition_);
   regions_ = RegionQuorums(*view->catalog, partition_->owners, self());
   next_regions_ = RegionQuorums(*view->catalog, next_owners_, self());
   other_speakers_.clear();

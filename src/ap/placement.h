@@ -11,6 +11,7 @@
 #include "ap/write/quorum.h"
 #include "causal/version.h"
 #include "topology/view.h"
+#include "wire/protocol.h"
 
 namespace rift::ap {
 
@@ -47,7 +48,9 @@ class Placement {
 
   // Rises when a move begins or ends.
   std::uint32_t number() const { return partition_->placement; }
-  std::size_t full_copies() const;  // topology::full_copies_of()
+  std::size_t full_copies() const;                                        // topology::full_copies_of()
+  const std::vector<topology::LostOwner>& lost() const { return lost_; }  // topology::lost_owners_of()
+  bool reports_resyncs() const { return has_feature(view_->protocol, wire::Feature::resync_reports); }
   bool awaits_queued_move() const;  // that will make this node an owner
   bool is_moving() const { return !next_owners_.empty(); }
   const std::vector<NodeId>& next_owners() const { return next_owners_; }
@@ -124,6 +127,7 @@ class Placement {
   const topology::Keyspace* keyspace_ = nullptr;    // inside view_'s catalog
   const topology::Partition* partition_ = nullptr;  // likewise
   std::vector<NodeId> next_owners_;                 // empty while the move is queued
+  std::vector<topology::LostOwner> lost_;
   Owners owners_;
   RegionQuorums regions_;
   RegionQuorums next_regions_;

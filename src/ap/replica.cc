@@ -304,6 +304,7 @@ Result<void> ApReplica::handle(NodeId from, const wire::ApMessage& message, std:
                         },
                         [&](const wire::ResyncDone& done) -> Result<void> {
                           resync_.on_done(from, done, turn);
+                          if (core_.has_resynced()) anti_entropy_.tell_standing(turn);
                           return {};
                         },
                         [&](const wire::SumsQuery& query) -> Result<void> {
@@ -421,6 +422,14 @@ bool ApReplica::may_finish_move() const {
   const Placement& placement = core_.placement;
   return !stopped_ && placement.owner() && placement.is_moving() && placement.next_owners().front() == core_.self() &&
          core_.horizon.are_all_filled();
+}
+
+std::optional<topology::Resynced> ApReplica::resynced() const {
+  const Placement& placement = core_.placement;
+  if (stopped_ || !placement.owner() || placement.owners()->front() != core_.self()) return std::nullopt;
+  if (!core_.has_resynced() || !core_.horizon.have_others_resynced()) return std::nullopt;
+  return topology::Resynced{core_.options.partition, placement.number(),
+                            static_cast<std::uint32_t>(placement.copies())};
 }
 
 Result<void> ApReplica::let_go(Turn& turn) {

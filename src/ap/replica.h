@@ -48,6 +48,11 @@ class ApReplica final : public Replica {
   void accept_gaps(Turn& turn) { core_.records.damage().close_all_gaps(turn); }
   // True on the first of the next owners once all of them have the data: its node ends the move.
   bool may_finish_move() const;
+  // Set on the first owner, once all owners have resynced after a loss that the map still counts.
+  std::optional<topology::Resynced> resynced() const;
+  // Whether this owner counts toward no read of other regions, or not even toward those of its own.
+  bool is_behind() const { return core_.placement.owner() && (stopped_ || core_.catching_up()); }
+  bool is_behind_in_region() const { return is_behind() && (stopped_ || !core_.has_region_data()); }
   std::uint32_t placement() const { return core_.placement.number(); }
   void check_invariants() const;
 

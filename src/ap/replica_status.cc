@@ -57,6 +57,7 @@ ReplicaStatus ApReplica::status() const {
       {"tokens_not_met", counters.tokens_not_met},
       {"writes", counters.writes},
   };
+  if (is_behind() && !is_behind_in_region()) status.counters["has_region_data"] = 1;
   if (core_.placement.owner()) report_repair(status);
   report_damage(status);
   return status;

@@ -18,9 +18,12 @@ struct Quorum {
   bool is_met_by(const std::vector<NodeId>& nodes) const { return count_among(nodes) >= needed; }
 };
 
-// A request at `level` through a node in the region `from` needs all of these.
+using Losses = std::vector<topology::LostOwner>;
+
+// A request at `level` through a node in the region `from` needs all of these. `lost` is for a read
+// of an ap partition whose replicas have yet to resync (topology::lost_owners_of()).
 std::vector<Quorum> quorums_of(const topology::Catalog& map, const std::vector<NodeId>& replicas, Level level,
-                               const std::string& from = {});
+                               const std::string& from = {}, const Losses& lost = {});
 
 // The default level of writes, but at least MAJORITY in cp, where a leader needs a quorum.
 Level write_level_of(const topology::Keyspace& keyspace);

@@ -8,6 +8,7 @@
 #include "base/node_list.h"
 #include "base/text.h"
 #include "health/levels.h"
+#include "health/service.h"
 #include "topology/regions.h"
 
 namespace rift::health {
@@ -45,14 +46,30 @@ std::string why_unreliable(const Survey& survey, const Group& group, const Nodes
   return fmt::format("{}", fmt::join(reasons, "; "));
 }
 
-// Empty if there is no objection. Below three replicas in the region, waiting cannot help.
+// Why waiting cannot help: a default level needs this very replica. Empty if there is no such level.
+std::string why_always_needed(const Survey& survey, const Group& group, const Nodes& replicas, NodeId node) {
+  const topology::Catalog& map = survey.catalog;
+  const topology::Keyspace& keyspace = *map.find(group.keyspace);
+  if (!holds(replicas, node)) return {};
+  if (replicas.size() < 3)
+    return fmt::format("with only {}, every quorum needs {}", counted(replicas.size(), "replica"), to_string(node));
+  if (has_default_level(keyspace, Level::all)) return "the default level ALL needs " + to_string(node);
+  if (!counts_by_region(map, keyspace)) return {};
+  const Quorum local = quorums_of(map, replicas, Level::local_majority, topology::region_of(map, node)).front();
+  if (local.replicas.size() >= 3) return {};
+  return fmt::format("a default level needs a majority in {}, which has only {}", local.region,
+                     counted(local.replicas.size(), "replica"));
+}
+
+// Empty if there is no objection.
 std::string why_region_needs(const Survey& survey, const Group& group, NodeId node) {
   const topology::Catalog& map = survey.catalog;
   if (!counts_by_region(map, *map.find(group.keyspace))) return {};
   for (const Nodes& replicas : replica_sets(survey, group)) {
     Quorum local = quorums_of(map, replicas, Level::local_majority, topology::region_of(map, node)).front();
-    if (local.replicas.size() < 3) continue;
+    if (!holds(local.replicas, node)) continue;
     std::erase(local.replicas, node);
+    if (local.replicas.size() < local.needed) return "its new replicas are still copying the data";
     if (!local.is_met_by(reliable_among(survey, group, local.replicas)))
       return fmt::format("{} would lose its majority: {}", local.region, why_unreliable(survey, group, local.replicas));
   }
@@ -65,10 +82,8 @@ std::optional<Obstacle> obstacle_to_stop(const Survey& survey, const Group& grou
         .keyspace = group.keyspace, .partition = group.name, .why = std::move(why), .is_lasting = is_lasting};
   };
   const std::vector<Nodes> sets = replica_sets(survey, group);
-  if (const Nodes& goal = sets.back(); goal.size() < 3 && holds(goal, node))
-    return obstacle(
-        fmt::format("with only {}, every quorum needs {}", counted(goal.size(), "replica"), to_string(node)),
-        /*is_lasting=*/true);
+  if (const std::string why = why_always_needed(survey, group, sets.back(), node); !why.empty())
+    return obstacle(why, /*is_lasting=*/true);
   for (Nodes others : sets) {
     const std::size_t needed = others.size() / 2 + 1;
     std::erase(others, node);
@@ -79,6 +94,7 @@ std::optional<Obstacle> obstacle_to_stop(const Survey& survey, const Group& grou
   }
   if (const std::string why = why_region_needs(survey, group, node); !why.empty()) return obstacle(why);
   if (is_changing_voters(group)) return obstacle("its voters are changing");
+  if (const auto outage = outage_after_stop(survey, group, node)) return obstacle(outage->why);
   return std::nullopt;
 }
 

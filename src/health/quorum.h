@@ -1,6 +1,6 @@
 // The rule for stopping a node: without it, each of its partitions keeps a quorum of replicas that
 // are caught up (replica_state.h) and connected to each other. If a default level is regional, so
-// does the node's region, provided that it has three replicas or more.
+// does the node's region. No request at a default level may fail because of the stop.
 #pragma once
 
 #include "health/replica_state.h"

@@ -117,6 +117,14 @@ bool is_available(ReplicaState state) {
   return false;
 }
 
+std::vector<topology::LostOwner> unresolved_losses(const Survey& survey, const Group& group) {
+  const auto awaits = [](const auto& replica) { return counter(replica.second, "awaited_after_loss") > 0; };
+  if (group.mode == Mode::cp || std::ranges::none_of(group.replicas, awaits)) return {};
+  return lost_owners_of(*survey.catalog.find(group.keyspace), *survey.catalog.partition(group.partition));
+}
+
+bool has_region_data(const ReplicaStatus& replica) { return counter(replica, "has_region_data") > 0; }
+
 bool is_outdated(const Survey& survey, const Group& group, NodeId node) {
   const ReplicaStatus& replica = group.replicas.at(node);
   // A node that runs on a disk which was replaced still answers, but every member refuses it.

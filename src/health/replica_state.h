@@ -35,6 +35,11 @@ ReplicaState state_of(const Survey& survey, const Group& group, NodeId node);
 // The state with its figures, as in "is catching up in bank/0: 42.0 MB and 35 s behind".
 std::string describe_state(const Survey& survey, const Group& group, NodeId node);
 
+// The lost owners that reads of the partition still count; none if all that answer have resynced.
+std::vector<topology::LostOwner> unresolved_losses(const Survey& survey, const Group& group);
+// An ap replica that is catching up, but counts toward LOCAL_MAJORITY already.
+bool has_region_data(const ReplicaStatus& replica);
+
 // True if the replica may lack acknowledged writes because of a recovery or a replaced disk.
 // Precondition: the node has reported a replica of the group.
 bool is_outdated(const Survey& survey, const Group& group, NodeId node);

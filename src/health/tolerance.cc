@@ -25,8 +25,13 @@ struct Tolerance {
 };
 
 // Replicas beyond a cut cannot help.
-std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::vector<NodeId> up) {
-  std::erase_if(up, [&](NodeId node) { return !is_available(state_of(survey, group, node)); });
+std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::vector<NodeId> up, bool is_regional) {
+  std::erase_if(up, [&](NodeId node) {
+    const ReplicaState state = state_of(survey, group, node);
+    const bool counts_here = is_regional && state == ReplicaState::no_part && group.replicas.contains(node) &&
+                             has_region_data(group.replicas.at(node));
+    return !is_available(state) && !counts_here;
+  });
   const auto heard_by = [&](NodeId node) {
     return std::ranges::count_if(up, [&](NodeId other) { return survey.are_connected(node, other); });
   };
@@ -34,12 +39,15 @@ std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::ve
   return up.empty() ? 0 : heard_by(std::ranges::max(up, {}, heard_by));
 }
 
-Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vector<NodeId>& replicas) {
+// `region` is set if the replicas are those of one region. Lost owners count beside the present ones.
+Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vector<NodeId>& replicas,
+                       const Losses& lost = {}, const std::string& region = {}) {
   Tolerance it{.is_led = group.mode == Mode::ap || group.leader != NodeId(),
-               .available = count_available(survey, group, replicas),
+               .available = count_available(survey, group, replicas, !region.empty()),
                .reliable = std::ssize(reliable_among(survey, group, replicas)),
                .copies = std::ssize(replicas)};
-  const std::ptrdiff_t needed = it.copies / 2 + 1;
+  const auto full = static_cast<std::ptrdiff_t>(replicas.size() + count_lost_in(lost, region));
+  const std::ptrdiff_t needed = std::clamp<std::ptrdiff_t>(it.copies, 1, full / 2 + 1);
   const std::ptrdiff_t spare = is_changing_voters(group) ? 0 : std::max<std::ptrdiff_t>(it.reliable - needed, 0);
   it.spare = std::min(it.available - needed, spare);
   return it;
@@ -48,7 +56,7 @@ Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vect
 // A moving ap partition needs each level on both sets now. A cp group needs its goal only later.
 Tolerance tolerance_of(const Survey& survey, const Group& group) {
   const auto sets = replica_sets(survey, group);
-  Tolerance now = tolerance_of(survey, group, sets.front());
+  Tolerance now = tolerance_of(survey, group, sets.front(), unresolved_losses(survey, group));
   if (sets.size() == 1) return now;
   const Tolerance goal = tolerance_of(survey, group, sets.back());
   if (group.mode == Mode::ap) return std::min(now, goal);
@@ -108,12 +116,14 @@ std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, 
   std::map<std::string, std::ptrdiff_t> margins;
   for (const Group& group : survey.groups) {
     if (group.keyspace != keyspace.name) continue;
+    Losses lost = unresolved_losses(survey, group);
     for (const std::vector<NodeId>& replicas : replica_sets(survey, group)) {
       for (const auto& [region, nodes] : topology::by_region(survey.catalog, replicas)) {
-        const std::ptrdiff_t spare = tolerance_of(survey, group, nodes).spare;
+        const std::ptrdiff_t spare = tolerance_of(survey, group, nodes, lost, region).spare;
         std::ptrdiff_t& least = margins.try_emplace(region, spare).first->second;
         least = std::min(least, spare);
       }
+      lost.clear();
     }
   }
   return margins;

@@ -59,8 +59,9 @@ struct SyncStatus {
 // What a node knows of the network between another member and itself.
 struct LinkStatus {
   NodeId peer;
-  bool is_heard = false;  // the peer's pings arrive, so that direction works
-  Duration round_trip{};  // of the last ping that the peer has answered
+  bool is_heard = false;        // the peer's pings arrive, so that direction works
+  Duration round_trip{};        // of the last ping that the peer has answered
+  Shortcomings shortcomings{};  // as of that ping; known only within the node's process
 };
 
 struct NodeStatus {

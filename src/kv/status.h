@@ -52,6 +52,15 @@ struct PendingHints {
   friend bool operator==(const PendingHints&, const PendingHints&) = default;
 };
 
+// What a node that answers pings cannot do for a quorum. It tells its peers.
+struct Shortcomings {
+  bool disk_hangs = false;
+  // The ap partitions in which it counts toward no read above LOCAL_MAJORITY.
+  std::vector<PartitionId> behind{};
+  std::vector<PartitionId> behind_in_region{};  // of these: nor toward that level
+  friend bool operator==(const Shortcomings&, const Shortcomings&) = default;
+};
+
 // The last finished comparison of an ap copy with another owner's.
 struct Comparison {
   NodeId peer;

@@ -174,6 +174,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void on_moved_member(env::ConnectionId connection, NodeId from, const topology::Catalog& report);
   void clear_finished_evictions();
   void finish_moves();
+  void follow_resyncs();
   topology::Catalog pace_moves(topology::Catalog changed) const;
   void listen_to_members_of(topology::Catalog catalog, Done<void> done);
   void finish_joins();
@@ -246,6 +247,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
     std::set<std::pair<PartitionId, NodeId>> cleared_evictions;
     std::set<NodeId> moved_members;  // their new addresses
     bool finishes_moves = false;
+    bool ends_losses = false;
   };
   MapChanges under_way_;
   struct OwnAddresses {

@@ -76,6 +76,8 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
     partition.next_owners = to_nodes(p.next_owners());
     partition.placement = p.placement();
     partition.full_copies = p.full_copies();
+    for (const auto& lost : p.lost()) partition.lost.push_back({NodeId(lost.node()), lost.region()});
+    partition.resynced_copies = p.resynced_copies();
     keyspace.partitions.push_back(std::move(partition));
   }
   return keyspace;
@@ -111,6 +113,12 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
     for (const NodeId owner : partition.next_owners) p.add_next_owners(owner.value());
     p.set_placement(partition.placement);
     p.set_full_copies(partition.full_copies);
+    for (const topology::LostOwner& owner : partition.lost) {
+      v1::Partition::LostOwner& lost = *p.add_lost();
+      lost.set_node(owner.node.value());
+      lost.set_region(owner.region);
+    }
+    p.set_resynced_copies(partition.resynced_copies);
   }
 }
 

@@ -39,6 +39,13 @@ enum class Merge : std::uint8_t { lww = 0, siblings = 1, set = 2, counter = 3 };
 // at a million revisions per second, longer than any group needs.
 constexpr std::uint64_t revisions_per_era = std::uint64_t{1} << 40;
 
+// An owner of an ap partition that was given up (loss.h).
+struct LostOwner {
+  NodeId node;
+  std::string region{};  // empty: it had none, or the map does not tell
+  friend bool operator==(const LostOwner&, const LostOwner&) = default;
+};
+
 // For a cp partition, `owners` is the spec: the first `copies` owners are to vote and the others to
 // learn, and the first of all leads when it can. So their order decides who votes, in `_system`
 // too. Which nodes vote is recorded in the group's own log. All owners of an ap partition are
@@ -64,6 +71,11 @@ struct Partition {
   std::uint32_t full_copies = 0;
   // ap: the move waits for others to end. Until then, replicas disregard `next_owners`.
   bool is_move_queued = false;
+  // ap: the owners whose loss the others have yet to make up for, the earliest first. An earlier
+  // release has not listed them, so use lost_owners_of().
+  std::vector<LostOwner> lost{};
+  // ap: the number of owners when all had resynced after a loss; 0: none since the last move.
+  std::uint32_t resynced_copies = 0;
   friend bool operator==(const Partition&, const Partition&) = default;
 };
 
@@ -71,7 +83,7 @@ struct Keyspace {
   KeyspaceId id;
   std::string name;
   Mode mode = Mode::cp;
-  // ap: a partition has another number of owners while it moves, or after an accepted loss.
+  // A partition has fewer owners after an accepted loss, and in ap another number while it moves.
   std::uint32_t copies = 3;
   Level read = Level::majority;
   Level write = Level::majority;

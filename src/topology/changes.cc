@@ -62,13 +62,11 @@ Result<const Member*> find_member(const Catalog& catalog, NodeId node) {
 // Adds the members with the least load as owners, or drops the last owners. After an accepted loss
 // all owners in the map may be lost, while other nodes have the data. Other members replace them.
 Result<void> set_copies(Catalog& catalog, Keyspace& keyspace, std::uint32_t copies) {
-  if (const auto nodes = active_members(catalog).size(); copies > nodes)
-    return fail(Code::invalid,
-                fmt::format("replication factor {} needs {} nodes, but the cluster has {}", copies, copies, nodes));
+  const std::uint32_t placed = TRY(copies_to_place(catalog, keyspace, copies));
   for (Partition& partition : keyspace.partitions) {
-    while (partition.owners.size() < copies)
+    while (partition.owners.size() < placed)
       partition.owners.push_back(choose_another_owner(catalog, keyspace, partition));
-    while (partition.owners.size() > copies) partition.owners.pop_back();
+    while (partition.owners.size() > placed) partition.owners.pop_back();
     for (NodeId& owner : partition.owners) {
       if (!is_active(catalog, owner)) owner = choose_another_owner(catalog, keyspace, partition);
     }
@@ -89,7 +87,7 @@ Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leave
       return fail(Code::invalid,
                   fmt::format("without {} there are too few nodes for replication factor {} of {}; lower it first: "
                               "rift keyspace alter {} --replication-factor {}",
-                              to_string(leaver), keyspace.copies, keyspace.name, keyspace.name, keyspace.copies - 1));
+                              to_string(leaver), keyspace.copies, keyspace.name, keyspace.name, owners.size() - 1));
     }
     *at = substitute;
     put_leader_first(catalog, keyspace.leader_region, owners);

@@ -81,14 +81,20 @@ void remove_lost_next_owners(Partition& partition, const AcceptedLoss& loss) {
   std::vector<NodeId>& next = partition.next_owners;
   const bool has_owner = !std::all_of(partition.owners.begin(), partition.owners.end(), is_lost);
   std::erase_if(next, is_lost);
-  if (!has_owner && !next.empty()) partition.owners = std::exchange(next, {});
+  if (has_owner || next.empty()) return;
+  partition.owners = std::exchange(next, {});
+  partition.lost.clear();
 }
 
-void remove_lost_owners(Partition& partition, const AcceptedLoss& loss) {
+void remove_lost_owners(const Catalog& before, Mode mode, Partition& partition, const AcceptedLoss& loss) {
   const auto is_lost = [&](NodeId node) { return holds(loss.lost, node); };
   const auto survivor = loss.survivors.find(partition.id);
   const bool has_survivor = survivor != loss.survivors.end();
   if (!has_survivor && std::all_of(partition.owners.begin(), partition.owners.end(), is_lost)) return;
+  for (const NodeId owner : partition.owners) {
+    if (mode == Mode::ap && is_lost(owner))
+      partition.lost.push_back({.node = owner, .region = has_regions(before) ? region_of(before, owner) : ""});
+  }
   std::erase_if(partition.owners, is_lost);
   if (!has_survivor) return;
   ++partition.refounded;
@@ -100,12 +106,13 @@ void remove_lost_owners(Partition& partition, const AcceptedLoss& loss) {
 }
 
 // Adds owners to cp partitions until they have all their copies, as far as there are active
-// members.
+// members. A keyspace keeps its replication factor, so that a later rebalance restores it.
 void add_missing_owners(Catalog& catalog, Keyspace& keyspace) {
   if (keyspace.mode == Mode::ap) return;
-  const auto nodes = static_cast<std::uint32_t>(active_members(catalog).size());
-  keyspace.copies = std::min(keyspace.copies, nodes);
-  if (keyspace.id == system_keyspace) return;
+  if (keyspace.id == system_keyspace) {
+    keyspace.copies = std::min(keyspace.copies, static_cast<std::uint32_t>(active_members(catalog).size()));
+    return;
+  }
   for (Partition& partition : keyspace.partitions) {
     const auto is_lost = [&](NodeId node) { return catalog.member(node)->state == MemberState::lost; };
     if (std::all_of(partition.owners.begin(), partition.owners.end(), is_lost)) continue;
@@ -146,7 +153,7 @@ Result<Catalog> accept_loss(const Catalog& catalog, const AcceptedLoss& loss) {
   for (auto& [name, keyspace] : result.keyspaces) {
     for (Partition& partition : keyspace.partitions) {
       remove_lost_next_owners(partition, loss);
-      remove_lost_owners(partition, loss);
+      remove_lost_owners(catalog, keyspace.mode, partition, loss);
     }
   }
   for (auto& [name, keyspace] : result.keyspaces) add_missing_owners(result, keyspace);
@@ -155,6 +162,48 @@ Result<Catalog> accept_loss(const Catalog& catalog, const AcceptedLoss& loss) {
   result.epoch = MapEpoch(catalog.epoch.value() + 1);
   if (loss.survivors.contains(system_partition)) TRY(skip_used_numbers(result));
   return result;
+}
+
+std::vector<LostOwner> lost_owners_of(const Keyspace& keyspace, const Partition& partition) {
+  const std::size_t full = full_copies_of(keyspace, partition);
+  if (keyspace.mode == Mode::cp || full <= partition.owners.size()) return {};
+  std::vector<LostOwner> lost(full - partition.owners.size());
+  const auto listed = static_cast<std::ptrdiff_t>(std::min(lost.size(), partition.lost.size()));
+  std::copy(partition.lost.end() - listed, partition.lost.end(), lost.end() - listed);
+  return lost;
+}
+
+std::size_t count_lost_in(std::span<const LostOwner> lost, std::string_view region) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      lost, [&](const LostOwner& owner) { return region.empty() || owner.region.empty() || owner.region == region; }));
+}
+
+// The placement stays, because a coordinator with the older map only asks more owners.
+Catalog end_losses(const Catalog& catalog, const std::vector<Resynced>& reports) {
+  Catalog result = catalog;
+  for (auto& [name, keyspace] : result.keyspaces) {
+    for (Partition& partition : keyspace.partitions) {
+      const auto copies = static_cast<std::uint32_t>(partition.owners.size());
+      if (std::ranges::count(reports, Resynced{partition.id, partition.placement, copies}) == 0) continue;
+      if (full_copies_of(keyspace, partition) <= copies) continue;
+      partition.lost.clear();
+      partition.resynced_copies = copies;
+      result.epoch = MapEpoch(catalog.epoch.value() + 1);
+    }
+  }
+  return result;
+}
+
+bool names_lost_owners(const Catalog& catalog) {
+  const auto names_any = [](const Partition& it) { return !it.lost.empty() || it.resynced_copies != 0; };
+  return std::ranges::any_of(
+      catalog.keyspaces, [&](const auto& named) { return std::ranges::any_of(named.second.partitions, names_any); });
+}
+
+void omit_lost_owners(Catalog& catalog) {
+  for (auto& [name, keyspace] : catalog.keyspaces) {
+    for (Partition& partition : keyspace.partitions) partition.lost.clear();
+  }
 }
 
 }  // namespace rift::topology

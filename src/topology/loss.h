@@ -4,6 +4,8 @@
 // lost members had acknowledged are lost. Pure; called by node.
 #pragma once
 
+#include <span>
+
 #include "topology/catalog.h"
 
 namespace rift::topology {
@@ -33,5 +35,26 @@ struct AcceptedLoss {
 // dropped. Code::invalid: the epoch is another one, an unknown member is named, a survivor is lost
 // or evicted, no owner of `_system` would be left, or the epochs or ids are used up.
 Result<Catalog> accept_loss(const Catalog& catalog, const AcceptedLoss& loss);
+
+// The former owners of an ap partition that may have acknowledged writes which the others have not
+// exchanged yet, the earliest first. Reads count them as owners that do not answer.
+std::vector<LostOwner> lost_owners_of(const Keyspace& keyspace, const Partition& partition);
+// Those that count in the quorum of `region`. One without a known region counts in each.
+std::size_t count_lost_in(std::span<const LostOwner> lost, std::string_view region);
+
+// Reports that each of the partition's `copies` owners has fetched what all the others held.
+struct Resynced {
+  PartitionId partition{};
+  std::uint32_t placement = 0;
+  std::uint32_t copies = 0;
+  friend bool operator==(const Resynced&, const Resynced&) = default;
+};
+// Records that these losses are over. Skips a partition that has changed since. Returns the same
+// catalog if there is nothing to change.
+Catalog end_losses(const Catalog& catalog, const std::vector<Resynced>& reports);
+
+// Whether the map has the fields for these. Members of earlier releases refuse such a map.
+bool names_lost_owners(const Catalog& catalog);
+void omit_lost_owners(Catalog& catalog);
 
 }  // namespace rift::topology

@@ -26,6 +26,7 @@ Nodes holders_of(const Partition& partition) {
 }
 
 std::uint32_t full_copies_of(const Keyspace& keyspace, const Partition& partition) {
+  if (partition.resynced_copies != 0) return partition.resynced_copies;
   return partition.full_copies != 0 ? partition.full_copies : keyspace.copies;
 }
 
@@ -41,7 +42,7 @@ void move_to(const Keyspace& keyspace, Partition& partition, Nodes owners) {
     return;
   }
   if (owners == final_owners(partition)) return;
-  partition.full_copies = full_copies_of(keyspace, partition);
+  if (partition.full_copies == 0) partition.full_copies = keyspace.copies;
   ++partition.placement;
   partition.next_owners = owners == partition.owners ? Nodes() : std::move(owners);
 }
@@ -55,7 +56,8 @@ void abort_moves(Keyspace& keyspace) {
   for (Partition& partition : keyspace.partitions) {
     if (partition.next_owners.empty()) continue;
     // Otherwise the move was no change of the number of copies, and that stays.
-    if (partition.full_copies != keyspace.copies) copies = std::max<std::size_t>(copies, partition.full_copies);
+    if (partition.full_copies != keyspace.copies && full_copies_of(keyspace, partition) != keyspace.copies)
+      copies = std::max<std::size_t>(copies, partition.full_copies);
     move_to(keyspace, partition, partition.owners);
   }
   if (copies != 0) keyspace.copies = static_cast<std::uint32_t>(copies);
@@ -103,6 +105,8 @@ Catalog finish_moves(const Catalog& catalog, const std::vector<Arrival>& arrival
       if (!has_arrived || partition.next_owners.empty()) continue;
       partition.owners = std::exchange(partition.next_owners, {});
       partition.full_copies = static_cast<std::uint32_t>(partition.owners.size());
+      partition.lost.clear();
+      partition.resynced_copies = 0;
       ++partition.placement;
       result.epoch = MapEpoch(catalog.epoch.value() + 1);
     }

@@ -155,12 +155,17 @@ class Plan {
 
 }  // namespace
 
+Result<std::uint32_t> copies_to_place(const Catalog& catalog, const Keyspace& keyspace, std::uint32_t copies) {
+  const auto nodes = static_cast<std::uint32_t>(active_members(catalog).size());
+  if (copies <= nodes || (keyspace.mode == Mode::cp && copies == keyspace.copies)) return std::min(copies, nodes);
+  return fail(Code::invalid,
+              fmt::format("replication factor {} needs {} nodes, but the cluster has {}", copies, copies, nodes));
+}
+
 Result<void> place_copies(const Catalog& catalog, Keyspace& keyspace, std::uint32_t copies, Spread spread) {
-  if (const auto nodes = active_members(catalog).size(); copies > nodes)
-    return fail(Code::invalid,
-                fmt::format("replication factor {} needs {} nodes, but the cluster has {}", copies, copies, nodes));
+  const std::uint32_t placed = TRY(copies_to_place(catalog, keyspace, copies));
   Plan plan(catalog, keyspace);
-  plan.set_copies(copies);
+  plan.set_copies(placed);
   if (spread == Spread::even) has_regions(catalog) ? plan.spread_over_regions() : plan.spread();
   if (keyspace.mode == Mode::cp && has_regions(catalog)) plan.choose_leaders(spread);
   for (std::size_t i = 0; i < keyspace.partitions.size(); ++i) {

@@ -37,7 +37,8 @@ Result<void> verify_partition(const Partition& partition, const Catalog& catalog
   if (names_node_zero(partition.founders)) return fail(Code::invalid, "an initial voter has node id 0");
   if (names_node_zero(partition.evicted)) return fail(Code::invalid, "an evicted node has id 0");
   if (!is_set(partition.next_owners)) return fail(Code::invalid, "a partition move lists a target replica twice");
-  if (partition.full_copies > limits::members_max)
+  if (std::max<std::size_t>({partition.full_copies, partition.resynced_copies, partition.lost.size()}) >
+      limits::members_max)
     return fail(Code::invalid, "a partition's replica count exceeds the maximum cluster size");
   for (const NodeId owner : holders_of(partition)) {
     if (!catalog.members.contains(owner)) return fail(Code::invalid, "a replica is on a node that is not a member");

@@ -55,6 +55,7 @@ struct View {
   bool is_clock_checked = true;
   // The usual round trips to the members of other regions. Timers that wait for them grow by these.
   std::map<NodeId, Duration> round_trips = {};
+  std::set<NodeId> hanging = {};  // other nodes whose disks hang
   // The version of wire/protocol.h that every member speaks, now and from now on.
   std::uint32_t protocol = 0;
 

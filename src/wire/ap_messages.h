@@ -96,7 +96,8 @@ struct VersionsReply {
   bool catching_up = false;
   std::uint32_t placement = 0;
   std::uint64_t digest = 0;
-  causal::Hlc purged_to{};  // if not found: every version up to here was deleted, or has expired
+  causal::Hlc purged_to{};       // if not found: every version up to here was deleted, or has expired
+  bool has_region_data = false;  // it is catching up, but only with other regions
   friend bool operator==(const VersionsReply&, const VersionsReply&) = default;
 };
 void fields(auto& io, Is<VersionsReply> auto& m) {
@@ -108,6 +109,7 @@ void fields(auto& io, Is<VersionsReply> auto& m) {
   io.scalar(6, m.placement);
   io.fixed(7, m.digest);
   io.fixed(8, m.purged_to);
+  io.scalar(9, m.has_region_data);
 }
 
 // Asks for the version itself, with its value.
@@ -211,13 +213,15 @@ void fields(auto& io, Is<ResyncAck> auto& m) { io.scalar(1, m.token); }
 // it no longer waits for the replying one.
 struct ResyncDone {
   static constexpr unsigned kind = 44;
-  std::uint64_t token = 0;  // of the Resync
-  causal::Hlc horizon{};    // the asking owner may still hold values that were purged up to here
+  std::uint64_t token = 0;         // of the Resync
+  causal::Hlc horizon{};           // the asking owner may still hold values that were purged up to here
+  bool lacks_region_data = false;  // the sender had not caught up with its own region
   friend bool operator==(const ResyncDone&, const ResyncDone&) = default;
 };
 void fields(auto& io, Is<ResyncDone> auto& m) {
   io.scalar(1, m.token);
   io.fixed(2, m.horizon);
+  io.scalar(3, m.lacks_region_data);
 }
 
 using ApMessage =

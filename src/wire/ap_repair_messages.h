@@ -24,6 +24,8 @@ struct Standing {
   bool is_filled = false;     // a next owner that has fetched the data of this move
   bool keeps_writes = false;  // no owner, but holds records for the owners
   bool has_wrong_clock = false;
+  // After a loss of owners: their remaining number, once the sender has what all of them held.
+  std::uint32_t resynced_copies = 0;
   friend bool operator==(const Standing&, const Standing&) = default;
 };
 void fields(auto& io, Is<Standing> auto& m) {
@@ -36,6 +38,7 @@ void fields(auto& io, Is<Standing> auto& m) {
   io.scalar(7, m.is_filled);
   io.scalar(8, m.keeps_writes);
   io.scalar(9, m.has_wrong_clock);
+  io.scalar(10, m.resynced_copies);
 }
 
 // Sent by an owner. Asks for the receiver's standing and sums, and that it promise as much as the

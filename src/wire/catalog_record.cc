@@ -35,6 +35,11 @@ void fields(auto& io, Is<topology::Member> auto& m) {
   io.bytes(7, m.region);
 }
 
+void fields(auto& io, Is<topology::LostOwner> auto& m) {
+  io.scalar(1, m.node);
+  io.bytes(2, m.region);
+}
+
 void fields(auto& io, Is<topology::Partition> auto& m) {
   io.required(1, m.id);
   io.packed(2, m.owners);
@@ -47,6 +52,8 @@ void fields(auto& io, Is<topology::Partition> auto& m) {
   io.scalar(9, m.placement);
   io.scalar(10, m.full_copies);
   io.scalar(11, m.is_move_queued);
+  io.messages(12, m.lost, limits::members_max);
+  io.scalar(13, m.resynced_copies);
 }
 
 void fields(auto& io, Is<topology::Keyspace> auto& m) {

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "kv/request.h"
+#include "kv/status.h"
 #include "wire/codec.h"
 #include "wire/protocol.h"
 
@@ -101,6 +102,7 @@ struct PingAck {
   bool full = false;     // its disk has no room for puts
   // The members that do not answer its pings. Since protocol version 3.
   std::vector<NodeId> unreached{};
+  Shortcomings shortcomings{};  // since protocol version 10
   friend bool operator==(const PingAck&, const PingAck&) = default;
 };
 void fields(auto& io, Is<PingAck> auto& m) {
@@ -111,6 +113,9 @@ void fields(auto& io, Is<PingAck> auto& m) {
   io.scalar(5, m.settled);
   io.scalar(6, m.full);
   io.packed(7, m.unreached);
+  io.scalar(8, m.shortcomings.disk_hangs);
+  io.packed(9, m.shortcomings.behind);
+  io.packed(10, m.shortcomings.behind_in_region);
 }
 
 // A message for the subscribers of the receiving node. Since protocol version 4.

@@ -26,6 +26,8 @@ enum class Feature : std::uint8_t {
   regions = 8,           // regions in the map, regional levels, Request::max_staleness
   two_phase = 9,         // Verb::two_phase and Results::parts, also in Raft entries and snapshots
   bounded_commits = 10,  // TxnMessage::writers and the phases for commit records, likewise
+  // Partition::lost and resynced_copies in the map; what replicas and pings tell of resyncs.
+  resync_reports = 10,
 };
 
 constexpr std::uint32_t first_protocol_with(Feature feature) { return static_cast<std::uint32_t>(feature); }

@@ -23,6 +23,7 @@ bool is_one_of(const auto& message) {
 // These return the newest feature that their argument uses.
 std::optional<Feature> feature_in(const wire::NodeMessage& message) {
   if (const auto* ack = std::get_if<wire::PingAck>(&message)) {
+    if (ack->shortcomings != Shortcomings()) return Feature::resync_reports;
     if (!ack->unreached.empty()) return Feature::ping_reach;
     if (ack->reached != WallTime() || ack->settled || ack->full) return Feature::ping_times;
   }
@@ -45,6 +46,7 @@ std::optional<Feature> feature_in(const wire::FramePart& part) {
 }
 
 std::optional<Feature> feature_in(const topology::Catalog& map) {
+  if (topology::names_lost_owners(map)) return Feature::resync_reports;
   if (topology::names_regions(map)) return Feature::regions;
   for (const auto& [name, keyspace] : map.keyspaces) {
     if (std::ranges::any_of(keyspace.partitions, &topology::Partition::is_move_queued)) return Feature::queued_moves;

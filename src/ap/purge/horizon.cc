@@ -160,7 +160,7 @@ void Horizon::check_filled(Turn& turn) {
   const std::size_t full = placement_.full_copies();
   const std::size_t needed = std::min(full - owners_needed(Level::majority, full) + 1, placement_.copies());
   if (placement_.count_present(is_source) < needed) return;
-  if (!placement_.regions().meets_every_majority(is_source, full - std::min(full, placement_.copies()))) return;
+  if (!placement_.regions().meets_every_majority(is_source, placement_.lost())) return;
   MARK(turn.recorder(), "ap.filled");
   wire::HorizonRecord next = record_;
   next.filled_at = placement_.number();
@@ -173,6 +173,14 @@ bool Horizon::are_all_filled() const {
            const Peer* known = peer(owner);
            return owner == placement_.self() || (known != nullptr && known->standing.is_filled);
          });
+}
+
+bool Horizon::have_others_resynced() const {
+  return std::ranges::all_of(*placement_.owners(), [this](NodeId owner) {
+    if (owner == placement_.self() || placement_.joins(owner)) return true;
+    const Peer* known = peer(owner);
+    return known != nullptr && known->standing.resynced_copies == placement_.copies();
+  });
 }
 
 std::optional<Holdup::Why> Horizon::why_held(NodeId member) const {

@@ -59,7 +59,8 @@ class Horizon {
   bool is_filled() const { return placement_.is_moving() && record_.filled_at == placement_.number(); }
   bool was_filled() const { return record_.filled_at != 0; }
   bool are_all_filled() const;
-  void check_filled(Turn& turn);  // call only while this copy is not catching up
+  bool have_others_resynced() const;  // by their standings, since the last loss of owners
+  void check_filled(Turn& turn);      // call only while this copy is not catching up
 
   // The members that keep the horizon below `due`, if that is old enough to be purged.
   std::vector<Holdup> holdups(causal::Hlc due) const;

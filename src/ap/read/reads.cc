@@ -167,12 +167,13 @@ Reads::Pending Reads::begin(const Request& request, Level level, Slot slot, Turn
   read.is_unreadable = slot.is_unreadable;
   read.is_in_gap = slot.is_in_gap;
   if (!read.best && !slot.is_damaged()) read.purged_to = core_.horizon.settled();
+  const bool is_behind = core_.catching_up() && !(level == Level::local_majority && core_.has_region_data());
   const Owners nodes = core_.placement.counted_nodes();
   for (const NodeId node : *nodes) {
     const bool here = node == core_.self();
     read.answers.push_back(Answer{.node = node,
                                   .answered = here,
-                                  .catching_up = here && (core_.catching_up() || slot.is_damaged()),
+                                  .catching_up = here && (is_behind || slot.is_damaged()),
                                   .stamp = here && read.best ? read.best->stamp : causal::Stamp(),
                                   .digest = here ? read.best_digest : 0,
                                   .is_merged = here});
@@ -449,7 +450,9 @@ Result<void> Reads::on_versions(NodeId from, const wire::VersionsReply& reply, T
   if (!answer->answered || lacks_winner(read, *answer)) answer->digest = reply.digest;
   answer->answered = true;
   turn.note({read.request, from, "reported its version"});
-  answer->catching_up = reply.catching_up;
+  const RegionQuorums& regions = core_.placement.regions();
+  const bool is_local = read.level == Level::local_majority && regions.is_local(from) && regions.is_local(core_.self());
+  answer->catching_up = reply.catching_up && !(is_local && reply.has_region_data);
   if (reply.found) answer->stamp = std::max(answer->stamp, reply.stamp);
   read.purged_to = std::max(read.purged_to, reply.purged_to);
   const bool was_asked_later = reply.token - entry->first >= answer->questions_before;
@@ -459,7 +462,7 @@ Result<void> Reads::on_versions(NodeId from, const wire::VersionsReply& reply, T
     answer->repair_sent = false;  // advance() sends it again
   }
   const bool agrees = answer->stamp == answer_of(read, core_.self())->stamp && answer->digest == read.best_digest;
-  if (!agrees || reply.catching_up) ask_the_rest(entry->first, read, turn);
+  if (!agrees || answer->catching_up) ask_the_rest(entry->first, read, turn);
   return advance(entry, turn);
 }
 

@@ -14,7 +14,8 @@
 // and writes back their merge.
 //
 // An owner that is catching up counts toward no level: its versions are used, its absences are not.
-// As coordinator at ONE, such an owner asks the others.
+// As coordinator at ONE, such an owner asks the others. It counts toward LOCAL_MAJORITY as soon as
+// it has caught up with its own region.
 //
 // A message that carries a value is not repeated because of silence alone: on a slow line, the
 // repeats would keep it busy for ever. A retry asks silent nodes for their versions again. A lane

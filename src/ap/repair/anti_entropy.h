@@ -22,6 +22,9 @@ class AntiEntropy {
   AntiEntropy(Core& core, HintBook& hints) : core_(core), hints_(hints) {}
 
   void observe(Turn& turn);  // call when ownership or reachability may have changed
+  void tell_standing(Turn& turn) {
+    if (is_on()) hasten(Duration::zero(), turn);
+  }
   Result<void> tick(Turn& turn);
   Time next() const;
 

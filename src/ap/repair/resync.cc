@@ -98,6 +98,7 @@ void Resync::end_request(Turn& turn) {
 
 void Resync::save_awaited(Turn& turn) {
   const std::string key = wire::partition_meta_key(core_.options.partition, awaited_record);
+  follow_region();
   const bool was = std::exchange(core_.is_resyncing, !awaited_.empty());
   if (core_.is_resyncing) {
     turn.put(env::Table::meta, key, encode_nodes(awaited_));
@@ -109,10 +110,21 @@ void Resync::save_awaited(Turn& turn) {
            core_.options.partition.value());
 }
 
+// The only replica of a region has nobody there to catch up with.
+void Resync::follow_region() {
+  const RegionQuorums& regions = core_.placement.regions();
+  core_.is_region_resynced = !awaited_.empty() && regions.is_local(core_.self()) && regions.local().size() > 1 &&
+                             std::ranges::none_of(awaited_, [&](NodeId owner) { return regions.is_local(owner); });
+}
+
 // Asks again if the map has fewer owners than were asked last. This needs a new call id, because
 // an owner that has answered the previous request may have got more hints since.
 void Resync::follow_loss(Turn& turn) {
   const std::size_t copies = core_.placement.copies();
+  // The map may say that an earlier loss is over.
+  core_.copies_relied_on = std::min(core_.copies_relied_on, core_.placement.full_copies());
+  copies_seen_ = std::min(copies_seen_, core_.copies_relied_on);
+  if (core_.copies_relied_on <= copies) awaited_after_loss_.clear();
   if (copies >= copies_seen_ || !core_.placement.owner()) return;
   copies_seen_ = copies;
   call_id_ = core_.new_call_id();
@@ -138,6 +150,7 @@ void Resync::observe(Turn& turn) {
   std::erase_if(peer_requests_, [&](const auto& known) { return is_stranger(known.first); });
   if (std::erase_if(silent_, is_stranger) > 0 && silent_.empty()) end_request(turn);
   if (std::erase_if(awaited_, is_stranger) > 0) save_awaited(turn);
+  follow_region();
   follow_loss(turn);
   if (!can_ask()) return;
   due_ = std::min(due_, turn.now().steady + core_.options.timers.delivery_delay);
@@ -174,7 +187,12 @@ void Resync::on_done(NodeId from, const wire::ResyncDone& done, Turn& turn) {
   if (done.token != call_id_) return;
   core_.horizon.adopt(done.horizon, turn);
   acknowledged(from, turn);
-  if (awaited_.erase(from) > 0) save_awaited(turn);
+  // A neighbour that has lost writes too cannot vouch for the region. It stays awaited, and repeats
+  // its answer once the other regions have delivered.
+  const RegionQuorums& regions = core_.placement.regions();
+  const bool awaits_others = std::ranges::any_of(awaited_, [&](NodeId owner) { return !regions.is_local(owner); });
+  const bool stays = done.lacks_region_data && regions.is_local(from) && awaits_others;
+  if (!stays && awaited_.erase(from) > 0) save_awaited(turn);
   if (awaited_after_loss_.erase(from) > 0) end_loss(turn);
 }
 
@@ -186,8 +204,8 @@ void Resync::on_resync(NodeId from, const wire::Resync& request, Turn& turn) {
     known = PeerRequest{.call_id = request.token, .generation = book_.bulk_hint(from)->generation};
   }
   if (known.done) {
-    turn.send(from, env::Lane::data,
-              wire::encode_message(wire::ResyncDone{.token = request.token, .horizon = core_.horizon.known()}));
+    known.done->horizon = core_.horizon.known();
+    turn.send(from, env::Lane::data, wire::encode_message(*known.done));
     return;
   }
   // The asking owner forgets its request on this reply, so the bulk hint must be durable first.
@@ -197,9 +215,11 @@ void Resync::on_resync(NodeId from, const wire::Resync& request, Turn& turn) {
 void Resync::tell_done(Turn& turn) {
   for (auto& [node, known] : peer_requests_) {
     if (known.done || book_.passed(node) < known.generation) continue;
-    known.done = true;
-    turn.send(node, env::Lane::data,
-              wire::encode_message(wire::ResyncDone{.token = known.call_id, .horizon = core_.horizon.known()}));
+    known.done = wire::ResyncDone{
+        .token = known.call_id,
+        .horizon = core_.horizon.known(),
+        .lacks_region_data = core_.placement.reports_resyncs() && core_.catching_up() && !core_.has_region_data()};
+    turn.send(node, env::Lane::data, wire::encode_message(*known.done));
   }
 }
 

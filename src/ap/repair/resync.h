@@ -10,7 +10,7 @@
 //   has delivered all it holds or has lost its ownership.
 // - When owners were given up for lost (topology/loss.h), their hints are lost too. Each remaining
 //   owner asks for everything. Until it has that, its reads at MAJORITY must hear as many owners as
-//   before the loss, or all that remain.
+//   before the loss, or all that remain. Once all have it, the map forgets the loss.
 //
 // The disk holds what it takes to repeat a request, so requests outlive further stops.
 #pragma once
@@ -52,7 +52,7 @@ class Resync {
   struct PeerRequest {
     std::uint64_t call_id = 0;
     std::uint64_t generation = 0;  // of the bulk hint in the hint book
-    bool done = false;
+    std::optional<wire::ResyncDone> done{};
   };
   bool can_ask() const;
   std::set<NodeId> other_owners() const;
@@ -60,6 +60,7 @@ class Resync {
   void acknowledged(NodeId from, Turn& turn);
   void end_request(Turn& turn);
   void save_awaited(Turn& turn);
+  void follow_region();
   void follow_loss(Turn& turn);
   void end_loss(Turn& turn);
 

@@ -246,7 +246,14 @@ Exit alter(const Context& context, const KeyspaceOptions& options) {
   }
   auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
   if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
-  const auto catalog = change_keyspace(context, options, *admin, [&] { return admin->alter_keyspace(*alteration); });
+  const auto catalog = change_keyspace(context, options, *admin, [&]() -> Result<topology::Catalog> {
+    if (alteration->copies != 0) {
+      const admin::Members members(TRY(endpoints_of(options.target)));
+      const admin::Survey survey = TRY(members.survey_of_links());
+      TRY(admin::check_keeps_service(survey, *alteration));
+    }
+    return admin->alter_keyspace(*alteration);
+  });
   if (!catalog)
     return show_error(context.format, catalog.error(), fmt::format("rift keyspace ls{0}", options.target.flag()));
   if (!options.wait) return show(context, "rift.keyspace_alter/1", *catalog);

@@ -127,7 +127,7 @@ Exit add(const Context& context, const MembersOptions& options) {
   return run_members(context, options, "add", [&](const Members& members) -> Result<topology::Catalog> {
     const topology::Catalog added = TRY(members.add(options.address));
     if (!options.rebalance) return added;
-    auto moved = rebalance_all(members, added);
+    auto moved = rebalance_all(members);
     if (moved) return moved;
     return rift::fail(Code::timeout, "the node was added, but " + moved.error().detail +
                                          "; to continue, run `rift keyspace rebalance`");

@@ -97,9 +97,7 @@ Result<Rebalancing> begin(const admin::Members& members, const RebalanceOptions&
   using Moves = topology::KeyspaceAlteration::Moves;
   const admin::RebalanceRequest request{.keyspace = options.name,
                                         .moves = options.abort ? Moves::abort : Moves::rebalance};
-  const topology::Catalog map = TRY(members.catalog());
-  if (options.dry_run) return admin::plan_rebalance(map, request);
-  return admin::rebalance(map, request, [&](const auto& change) { return members.alter(change); });
+  return admin::rebalance(members, request, options.dry_run ? admin::Run::dry : admin::Run::for_real);
 }
 
 Exit rebalance(const Context& context, const RebalanceOptions& options) {
@@ -136,9 +134,8 @@ Result<topology::Catalog> await_moves(const admin::Members& members, const topol
   return members.await_moves(changed, keyspaces, [&](const std::string& line) { ticker.show(line); });
 }
 
-Result<topology::Catalog> rebalance_all(const admin::Members& members, const topology::Catalog& map) {
-  const Rebalancing rebalancing =
-      TRY(admin::rebalance(map, {}, [&](const auto& change) { return members.alter(change); }));
+Result<topology::Catalog> rebalance_all(const admin::Members& members) {
+  const Rebalancing rebalancing = TRY(admin::rebalance(members, {}));
   say(stderr, lines_of(rebalancing, {}));
   return finish(members, rebalancing);
 }

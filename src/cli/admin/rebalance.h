@@ -18,6 +18,6 @@ void add_rebalance(CLI::App& keyspace, Context& context);
 Result<topology::Catalog> await_moves(const admin::Members& members, const topology::Catalog& changed,
                                       const std::set<std::string>& keyspaces);
 // Rebalances all keyspaces, lists the moves on stderr, and waits for them.
-Result<topology::Catalog> rebalance_all(const admin::Members& members, const topology::Catalog& map);
+Result<topology::Catalog> rebalance_all(const admin::Members& members);
 
 }  // namespace rift::cli

@@ -16,10 +16,8 @@
 #include "cli/common/target.h"
 #include "cli/data/data_hints.h"
 #include "client/admin.h"
-#include "health/levels.h"
 #include "health/quorum.h"
 #include "health/wording.h"
-#include "topology/regions.h"
 
 namespace rift::cli {
 namespace {
@@ -62,42 +60,13 @@ Result<NodeId> member_named(const std::string& name, const topology::Catalog& ma
   return is_member ? Result<NodeId>(identity.node) : stranger;
 }
 
-// Keyspaces with a regional default level, and too few replicas in the node's region to spare it.
-std::vector<std::string> needing_in_region(const topology::Catalog& map, NodeId node) {
-  const auto is_needed = [&](const std::vector<NodeId>& owners) {
-    return holds(owners, node) && topology::by_region(map, owners)[topology::region_of(map, node)].size() < 3;
-  };
-  const auto needs = [&](const topology::Partition& it) { return is_needed(it.owners) || is_needed(it.next_owners); };
-  std::vector<std::string> names;
-  for (const auto& [name, keyspace] : map.keyspaces) {
-    if (health::counts_by_region(map, keyspace) && std::ranges::any_of(keyspace.partitions, needs))
-      names.push_back(name);
-  }
-  return names;
-}
-
 std::vector<std::string> notes_on_stop(const health::Survey& survey, NodeId node) {
-  std::vector<std::string> at_all;
-  for (const health::Group& group : survey.groups) {
-    const topology::Keyspace& keyspace = *survey.catalog.find(group.keyspace);
-    const bool is_new = at_all.empty() || at_all.back() != group.keyspace;
-    if (is_new && (keyspace.read == Level::all || keyspace.write == Level::all) && holds(group.owners, node))
-      at_all.push_back(group.keyspace);
-  }
   std::vector<NodeId> untested;
   for (const auto& [other, reply] : survey.nodes) {
     if (other != node && reply && !reply->status.sync) untested.push_back(other);
   }
-  std::vector<std::string> notes;
-  if (!at_all.empty())
-    notes.push_back("requests at ALL will fail meanwhile, and ALL is a default level of " + health::short_list(at_all));
-  if (const auto names = needing_in_region(survey.catalog, node); !names.empty())
-    notes.push_back(fmt::format(
-        "{} has fewer than 3 replicas of {}, so default requests that need a majority there will fail meanwhile",
-        topology::region_of(survey.catalog, node), health::short_list(names)));
-  if (!untested.empty())
-    notes.push_back(fmt::format("the earlier release on {} does not test its disk", names_of(untested)));
-  return notes;
+  if (untested.empty()) return {};
+  return {fmt::format("the earlier release on {} does not test its disk", names_of(untested))};
 }
 
 std::vector<std::string> notes_on_catch_up(const health::Survey& survey, NodeId node) {
@@ -180,7 +149,7 @@ void print_restart_answer(const RestartCheck& check, const RestartAnswer& answer
   if (reasons.size() > reasons_shown_max)
     write_out("        -o json lists all {} partitions\n", answer.obstacles.size());
   write_out("  try   {}\n", answer.is_lasting()
-                                ? "use at least 3 nodes and replicas, or accept the outage with --except KEYSPACE"
+                                ? "add replicas or lower the default level, or accept the outage with --except KEYSPACE"
                             : check.waits ? "rift doctor"
                                           : "repeat the command with --wait, or see rift doctor");
 }

@@ -201,6 +201,9 @@ void Node::change_catalog(CatalogChange change, Done<topology::Catalog> done) {
 // A member of an earlier release would refuse the whole map, and never hear of a change again.
 Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> changed) const {
   if (!changed) return changed;
+  // Without that list, a lost owner counts in every region.
+  if (!peers_.demands(wire::Feature::resync_reports) && !topology::names_lost_owners(*map_.catalog()))
+    topology::omit_lost_owners(*changed);
   if (topology::names_regions(*changed) && !topology::names_regions(*map_.catalog())) {
     if (const auto older = peers_.lacking(wire::Feature::regions, *changed); !older.empty())
       return fail(Code::invalid, names_of(older) + " must be upgraded first: earlier releases do not support regions");

@@ -2,6 +2,8 @@
 // request.
 #include <fmt/format.h>
 
+#include "base/node_list.h"
+#include "kv/health_limits.h"
 #include "node/node.h"
 #include "topology/move.h"
 #include "topology/verify.h"
@@ -233,6 +235,28 @@ void Node::finish_moves() {
   under_way_.finishes_moves = true;
   change_catalog([arrivals](const topology::Catalog& catalog) { return topology::finish_moves(catalog, arrivals); },
                  [this](const Result<topology::Catalog>&) { under_way_.finishes_moves = false; });
+}
+
+// Notes for the peers which ap replicas are catching up. Records in the map that the owners of a
+// partition have resynced after a loss; if that fails, the next ping tries again.
+void Node::follow_resyncs() {
+  if (!map_.catalog()) return;
+  Shortcomings found{.disk_hangs = std::max(loop_.sync_wait(), disk_probe_.wait()) >= limits::sync_hangs_from};
+  std::vector<topology::Resynced> reports;
+  for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
+    if (keyspace.mode != Mode::ap) continue;
+    for (const topology::Partition& partition : keyspace.partitions) {
+      if (!holds(partition.owners, options_.self) || !loop_.hosts(partition.id)) continue;
+      const Replica& replica = *loop_.replica(partition.id);
+      note_if_behind(partition.id, replica, found);
+      if (const auto report = resynced(replica)) reports.push_back(*report);
+    }
+  }
+  liveness_.set_own_shortcomings(std::move(found));
+  if (reports.empty() || router_.is_stopping() || std::exchange(under_way_.ends_losses, true)) return;
+  MARK(env_.recorder, "node.ends_losses");
+  change_catalog([reports](const topology::Catalog& catalog) { return topology::end_losses(catalog, reports); },
+                 [this](const Result<topology::Catalog>&) { under_way_.ends_losses = false; });
 }
 
 topology::Catalog Node::pace_moves(topology::Catalog changed) const {

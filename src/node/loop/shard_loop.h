@@ -121,6 +121,8 @@ class ShardLoop {
   // Shows everything applied so far, except what a full disk keeps waiting. Only between rounds.
   env::Reader& reader();
   Rng& random() { return random_; }
+  // How long the disk has ended no sync, while one is awaited.
+  Duration sync_wait() const { return syncs_.held() > 0 ? now().steady - sync_progress_ : Duration(); }
   Now now() const { return env_.clock.now(); }
   const LoopCounters& counters() const { return counters_; }
   const RecordCache& cache() const { return cache_; }
@@ -193,6 +195,7 @@ class ShardLoop {
   CommitGate gate_;
   std::vector<Job> jobs_;
   SyncQueue syncs_;
+  Time sync_progress_{};  // when a sync last ended, or began while none was open
   topology::ViewPtr view_;
   TurnOutput output_;     // kept from round to round, while the store refuses the batch
   PendingBatch pending_;  // decides about output_.batch

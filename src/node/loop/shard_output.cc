@@ -132,12 +132,14 @@ void ShardLoop::queue_release() {
   // Nothing was stored since the last sync: no other one is needed.
   if (auto ready = syncs_.take()) return release(std::move(*ready));
   ++counters_.syncs;
+  if (syncs_.held() == 1) sync_progress_ = now().steady;
   env_.storage.sync([this, batches = syncs_.stored()] { on_synced(batches); });
 }
 
 void ShardLoop::on_synced(std::uint64_t batches) {
   if (pending_.has_failed()) return;
   syncs_.on_synced(batches);
+  sync_progress_ = now().steady;
   while (auto ready = syncs_.take()) release(std::move(*ready));
   events_.on_flush();  // others need not wait for the next round, which may be long
 }

@@ -28,6 +28,8 @@ class SyncQueue {
   void add(Task task) { tasks_.push_back(std::move(task)); }
   bool has_tasks() const { return !tasks_.empty(); }
 
+  std::size_t held() const { return held_.size(); }
+
   // Batches are counted from 1, in the order in which the store takes them.
   void on_stored() { ++stored_; }
   void on_synced(std::uint64_t batches) { durable_ = std::max(durable_, batches); }

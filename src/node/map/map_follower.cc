@@ -101,10 +101,10 @@ bool MapFollower::set_view(topology::View next) {
   // A view of an earlier map has other members: there is nothing to compare.
   const topology::View* last = view_ && view_->catalog == next.catalog ? view_.get() : nullptr;
   const bool is_same_clock = last && last->clock_skew == next.clock_skew && last->stamp_lead == next.stamp_lead;
-  const bool are_same_peers = last && last->reachable == next.reachable && last->full == next.full &&
-                              last->worse_connected == next.worse_connected &&
-                              last->is_clock_checked == next.is_clock_checked &&
-                              last->round_trips == next.round_trips && last->protocol == next.protocol;
+  const bool are_same_peers =
+      last && last->reachable == next.reachable && last->full == next.full &&
+      last->worse_connected == next.worse_connected && last->is_clock_checked == next.is_clock_checked &&
+      last->round_trips == next.round_trips && last->hanging == next.hanging && last->protocol == next.protocol;
   if (is_same_clock && are_same_peers) return false;
   if (last && last->reachable != next.reachable) {
     LOG_INFO(env_.log, "node.reachable", "{} of {} members", next.reachable.size(), catalog_->members.size());

@@ -441,6 +441,16 @@ std::vector<const wire::TxnRecord*> overdue_transactions(const Replica& replica,
   return overdue;
 }
 
+std::optional<topology::Resynced> resynced(const Replica& replica) {
+  return static_cast<const ap::ApReplica&>(replica).resynced();
+}
+
+void note_if_behind(PartitionId partition, const Replica& replica, Shortcomings& shortcomings) {
+  const auto& owner = static_cast<const ap::ApReplica&>(replica);
+  if (owner.is_behind()) shortcomings.behind.push_back(partition);
+  if (owner.is_behind_in_region()) shortcomings.behind_in_region.push_back(partition);
+}
+
 // Only ap partitions have next owners. The replica may not have seen the newest map yet.
 std::optional<topology::Arrival> arrival(const topology::Partition& partition, const Replica& replica) {
   if (partition.next_owners.empty()) return std::nullopt;

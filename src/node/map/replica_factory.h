@@ -137,6 +137,9 @@ std::vector<NodeId> departed(Mode mode, const Replica& replica, Time now);
 std::vector<const wire::TxnRecord*> overdue_transactions(const Replica& replica, Time now);
 // ap: the move that this node is to end, because all next owners have the data.
 std::optional<topology::Arrival> arrival(const topology::Partition& partition, const Replica& replica);
+// The next two are for ap replicas only. The first is ap::ApReplica::resynced().
+std::optional<topology::Resynced> resynced(const Replica& replica);
+void note_if_behind(PartitionId partition, const Replica& replica, Shortcomings& shortcomings);
 // cp leader: starts a leadership transfer to `to`. Errors: not_leader, invalid (not a voter),
 // overloaded (a transfer is under way).
 Result<void> transfer(Mode mode, Replica& replica, NodeId to, Turn& turn);

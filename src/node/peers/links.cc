@@ -163,6 +163,7 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
       ack.full = env_.storage.pressure() == env::Pressure::disk_full;
     }
     if (peers_.speaks(connection, wire::Feature::ping_reach)) ack.unreached = liveness_.unreached();
+    if (peers_.speaks(connection, wire::Feature::resync_reports)) ack.shortcomings = liveness_.own_shortcomings();
     loop_.outbox().add(from, env::Lane::control, PartitionId(), wire::encode_message(ack));
     loop_.schedule_round();
   } else if (auto* ack = std::get_if<wire::PingAck>(&*decoded)) {
@@ -226,6 +227,7 @@ void Node::ping() {
   remove_released_replicas();
   clear_finished_evictions();
   finish_moves();
+  follow_resyncs();
   if (!router_.is_stopping()) transactions_.tick();
   pull_map();
   loop_.schedule_round();

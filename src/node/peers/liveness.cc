@@ -23,6 +23,7 @@ void Liveness::set_members(const topology::Catalog& map) {
   clock_watch_.set_members(members_);
   stamp_time_.set_members(members_);
   round_trips_.set_members(map, self_);
+  std::erase_if(shortcomings_, [&map](const auto& entry) { return !map.members.contains(entry.first); });
   std::erase_if(unreached_by_, [&map](const auto& entry) { return !map.members.contains(entry.first); });
 }
 
@@ -43,7 +44,19 @@ std::set<NodeId> Liveness::worse_connected() const {
   return worse;
 }
 
+std::vector<LinkStatus> Liveness::links(Time now) const {
+  std::vector<LinkStatus> links = detector_.links(now);
+  for (LinkStatus& link : links) {
+    if (const auto told = shortcomings_.find(link.peer); told != shortcomings_.end()) link.shortcomings = told->second;
+  }
+  return links;
+}
+
 topology::View Liveness::view(std::shared_ptr<const topology::Catalog> map) const {
+  std::set<NodeId> hanging;
+  for (const auto& [peer, told] : shortcomings_) {
+    if (told.disk_hangs) hanging.insert(peer);
+  }
   return {.catalog = std::move(map),
           .self = self_,
           .reachable = detector_.reachable(),
@@ -52,7 +65,8 @@ topology::View Liveness::view(std::shared_ptr<const topology::Catalog> map) cons
           .clock_skew = clock_watch_.verdict(),
           .stamp_lead = stamp_time_.lead(),
           .is_clock_checked = clock_watch_.is_checked(),
-          .round_trips = round_trips_.usual()};
+          .round_trips = round_trips_.usual(),
+          .hanging = std::move(hanging)};
 }
 
 FailureDetector::Ticked Liveness::ping(const Now& now) {
@@ -70,8 +84,10 @@ bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
   }
   const bool room_changed = ack.full ? full_.insert(from).second : full_.erase(from) > 0;
   const bool reach_changed = std::exchange(unreached_by_[from], ack.unreached) != ack.unreached;
+  const bool disk_changed =
+      std::exchange(shortcomings_[from], ack.shortcomings).disk_hangs != ack.shortcomings.disk_hangs;
   const bool distance_changed = heard.round_trip && round_trips_.note(from, *heard.round_trip);
-  return judge_clocks(now) || heard.changed || room_changed || reach_changed || distance_changed;
+  return judge_clocks(now) || heard.changed || room_changed || disk_changed || reach_changed || distance_changed;
 }
 
 bool Liveness::judge_clocks(const Now& now) {

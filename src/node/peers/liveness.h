@@ -26,7 +26,7 @@ class Liveness {
   topology::View view(std::shared_ptr<const topology::Catalog> map) const;
   const std::optional<topology::ClockSkew>& clock_skew() const { return clock_watch_.verdict(); }
   Duration reachable_age(Time now) const { return detector_.reachable_age(now); }
-  std::vector<LinkStatus> links(Time now) const { return detector_.links(now); }
+  std::vector<LinkStatus> links(Time now) const;
   std::vector<NodeId> unreached() const;  // the members that do not answer
 
   // Returns the pings to send, and whether view() has changed. Call it at next_ping().
@@ -37,6 +37,10 @@ class Liveness {
   bool on_ack(NodeId from, const wire::PingAck& ack, const Now& now);
   // Looks whether this node's clock has jumped. Returns true if view() has changed.
   bool check_own_clock(const Now& now) { return clock_watch_.has_stepped(now) && judge_clocks(now); }
+
+  // For replies to pings.
+  const Shortcomings& own_shortcomings() const { return own_shortcomings_; }
+  void set_own_shortcomings(Shortcomings found) { own_shortcomings_ = std::move(found); }
 
   // The time by which ap versions are stamped: for replies to pings, and for the next start.
   StampTime::Report own_stamp_time(const Now& now) const { return stamp_time_.tell(now); }
@@ -54,6 +58,8 @@ class Liveness {
   RoundTrips round_trips_;
   std::vector<NodeId> members_;
   std::set<NodeId> full_;  // peers without disk space for puts
+  Shortcomings own_shortcomings_;
+  std::map<NodeId, Shortcomings> shortcomings_;  // by peer
   // By peer: the members that it did not reach at its last answer.
   std::map<NodeId, std::vector<NodeId>> unreached_by_;
 };

@@ -72,11 +72,16 @@ Result<Level> level_of(const topology::Catalog& catalog, const topology::Keyspac
 std::vector<NodeId> nearest_owners(const topology::View& view, const topology::Partition& partition, Level level) {
   std::vector<NodeId> owners = partition.owners;
   const topology::Catalog& catalog = *view.catalog;
-  if (!topology::has_regions(catalog)) return owners;
+  const auto put_hanging_last = [&] {
+    if (!view.hanging.empty())
+      std::ranges::stable_partition(owners, [&](NodeId node) { return !view.hanging.contains(node); });
+    return owners;
+  };
+  if (!topology::has_regions(catalog)) return put_hanging_last();
   const auto is_remote = [&](NodeId node) { return region_of(catalog, node) != region_of(catalog, view.self); };
   if (level == Level::local_majority) std::erase_if(owners, is_remote);
   std::ranges::stable_sort(owners, {}, [&](NodeId node) { return std::pair(is_remote(node), view.round_trip(node)); });
-  return owners;
+  return put_hanging_last();
 }
 
 Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspace, const Request& request) {

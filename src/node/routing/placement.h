@@ -14,7 +14,8 @@ Result<const topology::Partition*> partition_of(const topology::Keyspace& keyspa
 // The level at which the request runs. Fails if the keyspace does not offer it.
 Result<Level> level_of(const topology::Catalog& catalog, const topology::Keyspace& keyspace, const Request& request);
 
-// The owners to which this node may forward a request at `level`, the nearest first.
+// The owners to which this node may forward a request at `level`: the nearest first, and those
+// whose disks hang last.
 std::vector<NodeId> nearest_owners(const topology::View& view, const topology::Partition& partition, Level level);
 
 }  // namespace rift::node

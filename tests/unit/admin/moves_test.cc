@@ -152,6 +152,15 @@ topology::Catalog grown() {
   return MUST(topology::add_member(map, member(4)));
 }
 
+Result<Rebalancing> plan_rebalance(const topology::Catalog& map, const RebalanceRequest& request) {
+  topology::Catalog planned = map;
+  return rebalance(map, request, [&](const auto& change) {
+    auto altered = topology::alter_keyspace(planned, change);
+    if (altered) planned = *altered;
+    return altered;
+  });
+}
+
 TEST(Rebalance, IsPlannedAsItIsDoneAndCanBeAborted) {
   topology::Catalog map = grown();
   const Alter alter = [&](const auto& change) { return map = MUST(topology::alter_keyspace(map, change)); };

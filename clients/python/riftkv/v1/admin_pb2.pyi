@@ -631,28 +631,39 @@ class MemberChange(_message.Message):
     def __init__(self, kind: _Optional[_Union[MemberChange.Kind, str]] = ..., member: _Optional[_Union[Member, _Mapping]] = ..., node: _Optional[int] = ..., instead_of: _Optional[int] = ..., region: _Optional[str] = ...) -> None: ...
 
 class Partition(_message.Message):
-    __slots__ = ["era", "evicted", "founders", "full_copies", "id", "next_owners", "owners", "placement", "refounded", "survivor"]
+    __slots__ = ["era", "evicted", "founders", "full_copies", "id", "lost", "next_owners", "owners", "placement", "refounded", "resynced_copies", "survivor"]
+    class LostOwner(_message.Message):
+        __slots__ = ["node", "region"]
+        NODE_FIELD_NUMBER: _ClassVar[int]
+        REGION_FIELD_NUMBER: _ClassVar[int]
+        node: int
+        region: str
+        def __init__(self, node: _Optional[int] = ..., region: _Optional[str] = ...) -> None: ...
     ERA_FIELD_NUMBER: _ClassVar[int]
     EVICTED_FIELD_NUMBER: _ClassVar[int]
     FOUNDERS_FIELD_NUMBER: _ClassVar[int]
     FULL_COPIES_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
+    LOST_FIELD_NUMBER: _ClassVar[int]
     NEXT_OWNERS_FIELD_NUMBER: _ClassVar[int]
     OWNERS_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     REFOUNDED_FIELD_NUMBER: _ClassVar[int]
+    RESYNCED_COPIES_FIELD_NUMBER: _ClassVar[int]
     SURVIVOR_FIELD_NUMBER: _ClassVar[int]
     era: int
     evicted: _containers.RepeatedScalarFieldContainer[int]
     founders: _containers.RepeatedScalarFieldContainer[int]
     full_copies: int
     id: int
+    lost: _containers.RepeatedCompositeFieldContainer[Partition.LostOwner]
     next_owners: _containers.RepeatedScalarFieldContainer[int]
     owners: _containers.RepeatedScalarFieldContainer[int]
     placement: int
     refounded: int
+    resynced_copies: int
     survivor: int
-    def __init__(self, id: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., founders: _Optional[_Iterable[int]] = ..., evicted: _Optional[_Iterable[int]] = ..., refounded: _Optional[int] = ..., survivor: _Optional[int] = ..., era: _Optional[int] = ..., next_owners: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., full_copies: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., owners: _Optional[_Iterable[int]] = ..., founders: _Optional[_Iterable[int]] = ..., evicted: _Optional[_Iterable[int]] = ..., refounded: _Optional[int] = ..., survivor: _Optional[int] = ..., era: _Optional[int] = ..., next_owners: _Optional[_Iterable[int]] = ..., placement: _Optional[int] = ..., full_copies: _Optional[int] = ..., lost: _Optional[_Iterable[_Union[Partition.LostOwner, _Mapping]]] = ..., resynced_copies: _Optional[int] = ...) -> None: ...
 
 class PeerProgress(_message.Message):
     __slots__ = ["lag", "lives", "match", "node"]
