@@ -55,8 +55,8 @@ std::string describe_unmet(const Quorum& quorum, Level level, NodeId through) {
                      quorum.needed, names_of(quorum.replicas));
 }
 
-std::optional<Outage> outage_between(const Survey& survey, const Group& group, const Placed& before, const Placed& after,
-                                     NodeId stopped) {
+std::optional<Outage> outage_between(const Survey& survey, const Group& group, const Placed& before,
+                                     const Placed& after, NodeId stopped) {
   const topology::Keyspace& keyspace = *after.map.find(group.keyspace);
   if (keyspace.sloppy) return std::nullopt;  // any node stands in for a replica
   for (const auto& [through, reply] : survey.nodes) {
@@ -78,7 +78,8 @@ std::optional<Outage> outage_after_change(const Survey& survey, const topology::
     const topology::Partition* changed = next.partition(group.partition);
     if (group.mode == Mode::cp || changed == nullptr) continue;
     if (has_same_members && *changed == *survey.catalog.partition(group.partition)) continue;
-    auto outage = outage_between(survey, group, placed_by(survey.catalog, survey, group), placed_by(next, survey, group), {});
+    auto outage =
+        outage_between(survey, group, placed_by(survey.catalog, survey, group), placed_by(next, survey, group), {});
     if (outage) return outage;
   }
   return std::nullopt;

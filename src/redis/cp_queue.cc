@@ -23,6 +23,9 @@ constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
 // time of a few, and they get their turn.
 constexpr int streak_max = 24;
 constexpr int rest_txns = 3;
+// While other jobs come, one that keeps losing waits for this many times its last attempt.
+constexpr int loser_pause_attempts = 9;
+constexpr Duration loser_pause_max = std::chrono::seconds(1);
 
 // The operations that a txn needs at most: a compare for each key read, a step for each written.
 struct Footprint {
@@ -63,6 +66,12 @@ CpQueue::CpQueue(Options options, Shared& shared)
       shared_(shared),
       keyspace_(shared.catalog, &shared.catalog->keyspaces.at(options_.keyspace)),
       waiters_(request_to(options_), store_) {}
+
+void CpQueue::add(Job job) {
+  job.hold.keeps_losing = contests_.has_contested_key(job, store_.now().steady);
+  if (!job.hold.keeps_losing) others_came_at_ = store_.now().steady;
+  waiting_.push_back(std::move(job));
+}
 
 Time CpQueue::free_at(std::uint64_t ticket) const {
   if (!options_.spans) return shared_.claims.free_at(options_.partition, ticket);
@@ -138,6 +147,7 @@ std::vector<Job> CpQueue::take_group() {
   Footprint footprint;
   for (std::size_t bytes = 0; !waiting_.empty() && jobs.size() < jobs_max; waiting_.pop_front()) {
     Job& job = waiting_.front();
+    if (!jobs.empty() && job.hold.keeps_losing != jobs.front().hold.keeps_losing) break;
     footprint.add(job);
     bytes += job.bytes - job.source_bytes;
     if (!jobs.empty() && (job.hold.runs_alone || footprint.operations() > operations_max || bytes > group_bytes_soft))
@@ -250,6 +260,11 @@ void CpQueue::on_conflict(Group& group) {
   if (group.prefetcher) {
     for (const auto& [key, entry] : group.prefetcher->draft().entries()) likely_keys_.push_back(key);
   }
+  const Reply refusal = Reply::error(
+      "REFUSED nothing was changed: the command repeatedly conflicted with writes to the same keys through other "
+      "nodes");
+  if (conflicts_ >= conflicts_before_claim) contests_.note_loss_despite_claim(group.snapshot, store_.now().steady);
+  if (set_losers_aside(group, refusal)) return put_back(group, refusal);
   // Far from the leader, or with two phases, a claim must outlast the next attempt. Few attempts
   // fit into a command's time, so a slow one counts twice.
   const bool may_be_slow = options_.spans || topology::has_regions(*shared_.catalog);
@@ -259,8 +274,27 @@ void CpQueue::on_conflict(Group& group) {
     for (const auto& [partition, part] : group.snapshot.parts()) claimed_.insert(partition);
     claim(std::max(conflicts_ * claim_per_conflict, 2 * attempt));
   }
-  put_back(group, Reply::error("REFUSED nothing was changed: the command repeatedly conflicted with writes to the same "
-                               "keys through other nodes"));
+  put_back(group, refusal);
+}
+
+// Returns true if the group has jobs for which claims are of no use. That verdict may be wrong, so
+// each of them claims once more before its time is over.
+bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
+  const Time now = store_.now().steady;
+  const Duration pause = std::min(loser_pause_attempts * (now - group_began_), loser_pause_max);
+  Job& oldest = group.jobs.front();
+  if (oldest.hold.keeps_losing && oldest.deadline - now < txn_budget_min &&
+      !std::exchange(oldest.hold.has_made_last_claim, true)) {
+    conflicts_ = conflicts_before_claim;
+    return false;
+  }
+  for (Job& job : group.jobs) {
+    job.hold.keeps_losing = contests_.has_contested_key(job, now);
+    if (job.hold.keeps_losing && others_came_at_ > now - command_budget) holds_.pause(job, pause, refusal.text);
+  }
+  if (std::ranges::none_of(group.jobs, [](const Job& job) { return job.hold.keeps_losing; })) return false;
+  if (std::exchange(conflicts_, 0) >= conflicts_before_claim) claim(Duration::zero());
+  return true;
 }
 
 void CpQueue::on_refusal(Group& group, const Response& response) {
@@ -357,6 +391,7 @@ void CpQueue::claim(Duration duration) {
 void CpQueue::end_turn() {
   if (std::exchange(conflicts_, 0) >= conflicts_before_claim) claim(Duration::zero());
   claimed_.clear();
+  contests_.end_turn();
   ticket_ = 0;
   serves_few_ = false;
   likely_keys_.clear();

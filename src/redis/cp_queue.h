@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "redis/contests.h"
 #include "redis/group.h"
 #include "redis/holds.h"
 
@@ -40,7 +41,7 @@ class CpQueue {
   // The keyspace must be in Shared::catalog.
   CpQueue(Options options, Shared& shared);
 
-  void add(Job job) { waiting_.push_back(std::move(job)); }
+  void add(Job job);
   // Begins the groups that may begin.
   void advance();
   Time next_wake() const;
@@ -64,6 +65,7 @@ class CpQueue {
   void commit(Group& group, Operands txn);
   void on_txn(Group& group, OpId* op, const Response& response);
   void defer(Group& group, std::size_t kept);
+  bool set_losers_aside(Group& group, const Reply& refusal);
   // These destroy the group.
   void on_conflict(Group& group);
   void on_refusal(Group& group, const Response& response);
@@ -90,6 +92,8 @@ class CpQueue {
   const std::shared_ptr<const topology::Keyspace> keyspace_;  // only for placing keys
   Waiters waiters_;
   Holds holds_{*keyspace_, store_};
+  Contests contests_;
+  Time others_came_at_ = Time::min();  // the last job without a contested key
   std::deque<Job> waiting_;
   std::size_t ready_ = 0;                  // of waiting_, by the last Holds::sort()
   std::list<Group> open_;                  // under way, oldest first

@@ -26,14 +26,18 @@ void Holds::add(Job& job, const Bytes& refusal, bool names_all_keys) {
     const auto partition = [this](const Bytes& key) { return topology::place(keyspace_, key).id; };
     const bool spans = std::ranges::adjacent_find(job.keys, std::not_equal_to(), partition) != job.keys.end();
     job.hold.runs_alone = spans || !names_all_keys || !has_room;
-    job.hold.paused_until = paused_until_ = now + hold_pause;
-    why_paused_ = refusal;
-    return;
+    return pause(job, hold_pause, refusal);
   }
   job.hold.next_trial = now + trial_period;
   for (const Bytes& key : job.keys) {
     if (trials_.try_emplace({key, job.writes}, refusal).second) try_key({key, job.writes});
   }
+}
+
+void Holds::pause(Job& job, Duration length, const Bytes& refusal) {
+  job.hold.paused_until = store_.now().steady + length;
+  paused_until_ = std::max(paused_until_, job.hold.paused_until);
+  why_paused_ = refusal;
 }
 
 // A writer must wait for read locks too. So does a txn with a write in the branch that never runs.

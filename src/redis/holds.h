@@ -19,6 +19,7 @@ class Holds {
 
   // The job's group was refused. `names_all_keys`: its run uses no key beyond Job::keys.
   void add(Job& job, const Bytes& refusal, bool names_all_keys);
+  void pause(Job& job, Duration length, const Bytes& refusal);
   // Moves the jobs that may run to the front, and returns their number. Each connection's jobs keep
   // their order. Refuses the held jobs whose time is up.
   std::size_t sort(std::deque<Job>& jobs);

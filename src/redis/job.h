@@ -57,6 +57,8 @@ struct Job {
     Time paused_until{};
     bool runs_alone = false;
     bool has_more_time = false;
+    bool keeps_losing = false;  // see Contests; it shares no group with other jobs
+    bool has_made_last_claim = false;
   } hold{};
 
   void add(Invocation invocation);

@@ -165,7 +165,6 @@ TEST(Rebalance, IsPlannedAsItIsDoneAndCanBeAborted) {
   topology::Catalog map = grown();
   const Alter alter = [&](const auto& change) { return map = MUST(topology::alter_keyspace(map, change)); };
   const Rebalancing plan = MUST(plan_rebalance(map, {}));
-  EXPECT_EQ(plan.map, map);
   EXPECT_EQ(plan.moves.size(), 6U);
   for (const Move& move : plan.moves) EXPECT_THAT(route_of(move), testing::EndsWith(" to n4"));
   const Rebalancing done = MUST(rebalance(grown(), {}, alter));

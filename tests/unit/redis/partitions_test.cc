@@ -138,6 +138,25 @@ TEST_F(RedisAcrossPartitions, ALoserClaimsItsPartitionsAndYieldsToClaims) {
   EXPECT_EQ(ask(a, "", seconds(1)), "+OK");
 }
 
+TEST_F(RedisAcrossPartitions, ACommandThatKeepsLosingLeavesTheBatchAndStopsClaiming) {
+  int losses = 0;
+  intercept = [&](const Request& request) {
+    now.steady += std::chrono::milliseconds(10);
+    if (request.op && std::ranges::count(request.operands->then_steps, Bytes("y"), &Step::key) > 0)
+      change("y", Bytes(std::to_string(++losses)));
+    return std::nullopt;
+  };
+  const Time began = now.steady;
+  send(a, "multi\nincr x\nincr y\nexec\n");
+  EXPECT_EQ(ask(b, "mset x 1 z 1"), "+OK");
+  EXPECT_LT(now.steady - began, std::chrono::milliseconds(200));
+  published.clear();
+  for (int i = 0; i < 50; ++i) ASSERT_EQ(ask(b, "mset x 1 z 1"), "+OK");
+  EXPECT_TRUE(published.empty());
+  EXPECT_GT(losses, 5) << "it goes on trying";
+  EXPECT_LT(losses, 15);
+}
+
 TEST_F(RedisAcrossPartitions, ALockedKeyHoldsUpOnlyItsOwnCommands) {
   refuse_steps(Code::overloaded, [](const Step& step) { return step.key == "x"; });
   for (const auto& [locked, free, reply] : {std::tuple("get x", "get {x}2", "$-1"),
