@@ -77,7 +77,7 @@ rift_module(chaos_run    WARM DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
                               chaos_experiment)
 rift_module(chaos_storm  COLD DIR chaos/storm
-                         DEPS topology causal kv health wire caller history redis admin backup chaos_sim chaos_load chaos_check chaos_fault
+                         DEPS topology causal kv health wire cp caller history redis admin backup chaos_sim chaos_load chaos_check chaos_fault
                               chaos_run)
 rift_module(chaos_record COLD DIR chaos/record
                          DEPS topology access history redis rpc client chaos_check PRIVATE rift_asio rift_proto_stubs)

@@ -25,6 +25,7 @@ enum class Extra : std::uint8_t {
   rolling,       // a scenario of its own (rolling_run.h): nodes stop whenever that is said to be safe
   regions,       // a scenario of its own (regional_run.h)
   transactions,  // a scenario of its own (scenarios/transactions.h)
+  outages,       // a scenario of its own (scenarios/outages.cc)
 };
 
 struct ExtraSwitch {
@@ -48,6 +49,7 @@ constexpr ExtraSwitch extra_switches[] = {
     {Extra::rolling, "rolling", false},
     {Extra::regions, "regions", false},
     {Extra::transactions, "transactions", false},
+    {Extra::outages, "outages", false},
 };
 
 // Whether the Mover changes the members, and not the storm.
@@ -55,7 +57,7 @@ constexpr bool has_mover(std::optional<Extra> extra) { return extra == Extra::mi
 // Whether the storm starts with this extra, on a healthy cluster, before the everyday faults.
 constexpr bool opens_the_storm(Extra extra) {
   return extra != Extra::expiries && extra != Extra::open_questions && !has_mover(extra) && extra != Extra::rolling &&
-         extra != Extra::transactions;
+         extra != Extra::transactions && extra != Extra::outages;
 }
 // Whether this extra needs nodes that own nothing of the ap keyspace, or a majority of the nodes
 // that remains connected while most owners of one keyspace are cut off.

@@ -72,6 +72,7 @@ class Run {
 // The scenarios. Each fails only if its cluster could not be set up.
 Result<void> play_everyday(Run& run);
 Result<void> play_mixed(Run& run);
+Result<void> play_outages(Run& run);
 Result<void> play_regional(Run& run);
 Result<void> play_rolling(Run& run);
 Result<void> play_transactions(Run& run);

@@ -45,6 +45,7 @@ bool Storm::strike_extra() {
     case Extra::rolling:
     case Extra::regions:
     case Extra::transactions:
+    case Extra::outages:
       return true;  // not faults: run_seed() starts their load or trial
   }
   return false;

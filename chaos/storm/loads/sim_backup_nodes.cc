@@ -7,12 +7,13 @@ namespace {
 
 constexpr SinkId backup_sink{700'000};  // no other client uses it
 constexpr Duration backup_call_limit = std::chrono::milliseconds(20);
-constexpr Duration backup_operation_limit = std::chrono::milliseconds(800);
 
 }  // namespace
 
-SimBackupNodes::SimBackupNodes(sim::Cluster& cluster)
-    : cluster_(cluster), client_(cluster.world(), cluster.nodes(), {.sink = backup_sink, .pinned = {}, .caller = {}}) {}
+SimBackupNodes::SimBackupNodes(sim::Cluster& cluster, Duration operation_limit)
+    : cluster_(cluster),
+      operation_limit_(operation_limit),
+      client_(cluster.world(), cluster.nodes(), {.sink = backup_sink, .pinned = {}, .caller = {}}) {}
 
 template <class T>
 Result<T> SimBackupNodes::call(NodeId id, std::function<void(Admin&, Admin::Done<T>)> verb) {
@@ -45,7 +46,7 @@ Result<DumpPage> SimBackupNodes::dump(const topology::Member& member, const Dump
 Result<std::vector<Response>> SimBackupNodes::execute(std::vector<caller::Operation> operations) {
   std::vector<Response> responses(operations.size());
   for (std::size_t i = 0; i < operations.size(); ++i) {
-    operations[i].deadline = backup_operation_limit;
+    operations[i].deadline = operation_limit_;
     client_.submit(std::move(operations[i]),
                    [&responses, i](caller::Completion done) { responses[i] = std::move(done.response); });
   }

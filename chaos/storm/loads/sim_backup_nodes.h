@@ -9,7 +9,7 @@ namespace rift::chaos::storm {
 
 class SimBackupNodes final : public backup::Nodes {
  public:
-  explicit SimBackupNodes(sim::Cluster& cluster);
+  explicit SimBackupNodes(sim::Cluster& cluster, Duration operation_limit = std::chrono::milliseconds(800));
 
   // Takes the map of `first`. With `is_behind_cut`, dumps come only from the nodes that it reaches.
   Result<void> connect(NodeId first, bool is_behind_cut);
@@ -27,6 +27,7 @@ class SimBackupNodes final : public backup::Nodes {
   Result<T> call(NodeId id, std::function<void(Admin&, Admin::Done<T>)> verb);
 
   sim::Cluster& cluster_;
+  Duration operation_limit_;
   sim::SimClient client_;
   std::shared_ptr<const topology::Catalog> catalog_;
   std::vector<NodeId> reached_;

@@ -74,7 +74,7 @@ std::vector<NodeId> nearest_owners(const topology::View& view, const topology::P
   const topology::Catalog& catalog = *view.catalog;
   const auto put_hanging_last = [&] {
     if (!view.hanging.empty())
-      std::ranges::stable_partition(owners, [&](NodeId node) { return !view.hanging.contains(node); });
+      std::stable_partition(owners.begin(), owners.end(), [&](NodeId node) { return !view.hanging.contains(node); });
     return owners;
   };
   if (!topology::has_regions(catalog)) return put_hanging_last();

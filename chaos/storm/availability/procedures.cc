@@ -1,0 +1,318 @@
+#include "chaos/storm/availability/procedures.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "admin/labels.h"
+#include "admin/rebalance.h"
+#include "backup/cut.h"
+#include "base/node_list.h"
+#include "health/quorum.h"
+#include "topology/moves.h"
+#include "topology/owners.h"
+#include "topology/regions.h"
+
+namespace rift::chaos::storm {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration command_limit = 4s;  // without progress
+constexpr Duration rest_limit = 60s;
+constexpr int contending_clients = 12;
+
+void ignore_line(const std::string&) {}
+
+Result<void> without_value(const Result<topology::Catalog>& result) {
+  if (!result) return Failed(result.error());
+  return {};
+}
+
+}  // namespace
+
+// The operator knows which nodes are sound, and names those with the newest map first.
+admin::Members Procedures::members() {
+  const admin::Members first({sim::SimNetwork::address_of(situation_.running_members().front())}, command_limit,
+                             calls_);
+  std::vector<std::string> endpoints;
+  const health::Survey seen = MUST(first.survey());
+  for (const NodeId id : admin::best_informed_first(seen)) endpoints.push_back(sim::SimNetwork::address_of(id));
+  return admin::Members(std::move(endpoints), command_limit, calls_);
+}
+
+std::vector<NodeId> Procedures::dead_members() {
+  const model::Faults now = situation_.faults(situation_.map());
+  return {now.down.begin(), now.down.end()};
+}
+
+std::string Procedures::run_one() {
+  Rng& random = run_.world.random();
+  const bool is_healthy = situation_.is_healthy();
+  const fault::Geography& geography = cluster_.network().geography();
+  const std::vector<NodeId> dead = dead_members();
+  const NodeId some = any_of(dead.empty() ? situation_.running_members() : dead);
+  const auto grow = [&]() -> Result<void> {
+    TRY(add(geography.region_of(some)));
+    return random.chance(0.5) ? rebalance() : remove(some);
+  };
+  std::vector<std::pair<std::string, std::function<Result<void>()>>> choices = {
+      {"add", grow},
+      {"remove", [&] { return remove(some); }},
+      {"replace", [&] { return replace(); }},
+      {"rebalance", [&] { return rebalance(); }}};
+  if (is_healthy) {
+    choices.insert(choices.end(),
+                   {{"rolling_restart", [&] { return restart_in_turn(); }}, {"backup", [&] { return back_up(); }}});
+    if (!geography.regions.empty()) choices.emplace_back("label", [&] { return label(); });
+  } else {
+    choices.emplace_back("stop", [&] { return stop_a_node(); });
+  }
+  if (!dead.empty()) choices.insert(choices.end(), 4, {"recover", [&] { return recover(); }});
+  const auto& [name, procedure] = choices[random.below(choices.size())];
+  situation_.note(name);
+  const auto done = procedure();
+  situation_.note(done ? name + "_done" : name + "_not_done: " + done.error().detail);
+  if (!done && is_healthy && (done.error().code != Code::invalid || name == "label"))
+    run_.result.failures.push_back(
+        fmt::format("the procedure {} failed on a healthy cluster: {}", name, done.error().detail));
+  return name;
+}
+
+// The leaders of a keyspace with a leader region must stay there, if another voter can take over.
+Result<void> Procedures::stop_cleanly(NodeId id) {
+  const health::Survey before = survey();
+  if (const auto found = obstacles_to_stop(before, id); !found.empty())
+    return fail(found.front().is_lasting ? Code::invalid : Code::not_ready,
+                found.front().partition + ": " + found.front().why);
+  sim::SimNode& node = cluster_.node(id);
+  situation_.note("stop_allowed: " + to_string(id));
+  node.executor().post([this, &node] { node.stop_cleanly([this, &node] { run_.node_down(node.id()); }); });
+  // A node whose disk hangs cannot finish, so the service manager kills it.
+  if (!cluster_.wait([&] { return !node.is_up(); }, 10s)) situation_.kill(id);
+  run_.world.run_for(1s);
+  const health::Survey after = MUST(members().survey());
+  for (std::size_t i = 0; i < before.groups.size(); ++i) {
+    const health::Group& group = before.groups[i];
+    const std::string& home = before.catalog.find(group.keyspace)->leader_region;
+    const auto is_at_home = [&](NodeId it) { return !home.empty() && topology::region_of(before.catalog, it) == home; };
+    if (group.leader != id || std::ranges::count_if(reliable_among(before, group, group.voters), is_at_home) < 2 ||
+        !is_at_home(id))
+      continue;
+    situation_.note("leader_stopped_at_home");
+    if (!is_at_home(after.groups[i].leader))
+      run_.result.failures.push_back(
+          fmt::format("the planned stop of {} moved the leader of {} out of {}", to_string(id), group.name, home));
+  }
+  return {};
+}
+
+Result<void> Procedures::stop_a_node() { return stop_cleanly(any_of(situation_.running_members())); }
+
+// It begins with a leader, and leaves out most nodes of a large cluster.
+Result<void> Procedures::restart_in_turn() {
+  const std::vector<NodeId> all = situation_.running_members();
+  for (const NodeId id : {cluster_.leader_of("locks").value_or(all.front()), any_of(all)}) {
+    auto stopped = stop_cleanly(id);
+    for (const Time end = run_.world.now() + rest_limit;
+         !stopped && stopped.error().code == Code::not_ready && run_.world.now() < end; stopped = stop_cleanly(id))
+      run_.world.run_for(500ms);
+    TRY(std::move(stopped));
+    MUST(cluster_.restart(id));
+    audit_.excuse(id);
+    run_.world.run_for(500ms);
+  }
+  return {};
+}
+
+// The geography has spare node ids in each region.
+Result<void> Procedures::add(const std::string& region) {
+  NodeId id(1);
+  while (cluster_.nodes().contains(id) || cluster_.network().geography().region_of(id) != region)
+    id = NodeId(id.value() + 1);
+  sim::SimNode& node = cluster_.add_node(id);
+  cluster_.wait([&] { return node.is_ready(); }, 1s);
+  to_add_.push_back(id);
+  TRY(members().add(sim::SimNetwork::address_of(id)));
+  to_add_.pop_back();
+  return {};
+}
+
+Result<void> Procedures::rebalance() {
+  const admin::Members admin = members();
+  const admin::Rebalancing begun = TRY(admin::rebalance(admin, {}));
+  std::set<std::string> moving;
+  for (const admin::Move& move : begun.moves) moving.insert(move.keyspace);
+  for (const auto& [name, why] : begun.skipped) situation_.note(fmt::format("rebalance_skipped: {}: {}", name, why));
+  return without_value(admin.await_moves(begun.map, moving, ignore_line));
+}
+
+Result<void> Procedures::remove(NodeId id) {
+  auto removed = without_value(members().remove(id, ignore_line));
+  if (removed) situation_.stop_for_good(id);
+  if (!removed && removed.error().code != Code::invalid) to_remove_.push_back(id);
+  return removed;
+}
+
+// The operator gives up a disk only if the command would not ask for --accept-loss.
+Result<void> Procedures::replace() {
+  const NodeId id = any_of(topology::active_members(situation_.map()));
+  const health::Survey seen = survey();
+  TRY(admin::check_replacement(seen, id));
+  for (const health::Group& group : seen.groups) {
+    std::vector<NodeId> others = group.voters;
+    std::erase(others, id);
+    const bool keeps_quorum = 2 * reliable_among(seen, group, others).size() > group.voters.size();
+    if (group.mode == Mode::cp && !keeps_quorum) return fail(Code::invalid, group.name + " needs that disk");
+  }
+  situation_.kill(id);
+  situation_.give_new_disk(id);
+  audit_.excuse_all();  // the disk's failure is a fault, not a part of the procedure
+  to_replace_.push_back(id);
+  TRY(members().replace(id, ""));
+  to_replace_.pop_back();
+  return {};
+}
+
+// It gives up some of the dead nodes, but never the last replica of a partition.
+Result<void> Procedures::recover() {
+  std::vector<NodeId> lost = dead_members();
+  if (lost.size() > 1 && run_.world.random().chance(0.5)) {
+    const std::vector<NodeId> region = situation_.members_in_region_of(any_of(lost));
+    std::erase_if(lost, [&](NodeId id) { return !holds(region, id); });
+  }
+  const health::Survey seen = survey();
+  for (const health::Group& group : seen.groups) {
+    if (std::ranges::all_of(group.owners, [&](NodeId id) { return holds(lost, id); }))
+      return fail(Code::invalid, group.name + " would be gone");
+  }
+  const admin::LossPlan plan = TRY(admin::plan_loss(seen, lost));
+  const auto recovered = members().recover(plan, ignore_line);
+  if (!recovered && took_no_effect(recovered.error().code)) return Failed(recovered.error());
+  for (const NodeId id : lost) situation_.stop_for_good(id);
+  to_remove_.insert(to_remove_.end(), lost.begin(), lost.end());
+  return without_value(recovered);
+}
+
+Result<void> Procedures::label_regions() {
+  const std::vector<NodeId> all = situation_.running_members();
+  for (const fault::Region& region : cluster_.network().geography().regions) {
+    std::vector<NodeId> nodes = region.nodes;
+    std::erase_if(nodes, [&](NodeId id) { return !holds(all, id); });
+    TRY(admin::label_members(members(), nodes, region.name));
+  }
+  return {};
+}
+
+// Takes the labels away, creates a keyspace with regional levels, and labels the cluster again. If
+// the command refuses that, the operator does what its message says.
+Result<void> Procedures::label() {
+  const std::vector<NodeId> all = situation_.running_members();
+  const std::string first = sim::SimNetwork::address_of(all.front());
+  const topology::KeyspaceSpec early{.name = "early",
+                                     .mode = Mode::ap,
+                                     .partitions = 3,
+                                     .read = Level::local_majority,
+                                     .write = Level::local_majority};
+  TRY(admin::label_members(members(), all, ""));
+  TRY(calls_->call<topology::Catalog>(first,
+                                      [&](Admin& admin, auto done) { admin.create_keyspace(early, std::move(done)); }));
+  run_.world.run_for(2s);
+  if (const auto labelled = label_regions(); !labelled) {
+    situation_.note("label_refused: " + labelled.error().detail);
+    for (const char* name : {"early", "carts"})
+      TRY(members().alter({.name = name, .read = Level::majority, .write = Level::majority}));
+    TRY(label_regions());
+    const topology::Keyspace& carts = *situation_.before().find("carts");
+    TRY(members().alter({.name = "carts", .read = carts.read, .write = carts.write}));
+  }
+  for (const NodeId id : all) {
+    for (int i = 0; i < 8; ++i) {
+      const Response read = audit_.ask(id, {.keyspace = "early", .key = Bytes(std::to_string(i))});
+      if (read.outcome != Outcome::done)
+        return fail(Code::io, "after labelling, a read at the default level got: " + read.why);
+    }
+  }
+  return without_value(calls_->call<topology::Catalog>(
+      first, [](Admin& admin, auto done) { admin.drop_keyspace("early", std::move(done)); }));
+}
+
+// All transfers want the same keys.
+void Procedures::transfer_until(const std::shared_ptr<bool>& is_over) {
+  if (*is_over) return;
+  const topology::Keyspace& bank = *situation_.before().find("bank");
+  caller::Operation transfer{.keyspace = bank.name, .verb = Verb::txn};
+  for (const topology::Partition& partition : bank.partitions) {
+    transfer.key = audit_.key_in(bank, partition.id, "account");
+    transfer.operands.ensure().then_steps.push_back({.verb = Verb::increment, .key = transfer.key, .delta = 1});
+  }
+  transfer.key = transfer.operands->then_steps.front().key;
+  audit_.send(
+      any_of(topology::active_members(situation_.before())), std::move(transfer),
+      [this, is_over](const Response&) { run_.world.after(100ms, [this, is_over] { transfer_until(is_over); }); });
+}
+
+Result<void> Procedures::back_up() {
+  const auto is_over = std::make_shared<bool>(false);
+  for (int i = 0; i < contending_clients; ++i) transfer_until(is_over);
+  run_.world.run_for(1s);
+  const auto take = [&]() -> Result<void> {
+    TRY(backup_nodes_.connect(situation_.running_members().front(), false));
+    const topology::Keyspace& bank = *backup_nodes_.catalog()->find("bank");
+    const auto cut = TRY(backup::Cut::take(backup_nodes_, bank));
+    for (const topology::Partition& partition : bank.partitions) TRY(cut->read(partition));
+    return {};
+  };
+  const auto taken = take();
+  *is_over = true;
+  run_.world.run_for(limits::request_budget_default);
+  return taken;
+}
+
+Result<void> Procedures::finish() {
+  run_.world.run_for(2s);
+  std::string why;
+  for (const Time end = run_.world.now() + rest_limit; run_.world.now() < end; run_.world.run_for(1s)) {
+    why.clear();
+    const auto succeeds = [&](const Result<topology::Catalog>& done) {
+      if (!done) why = done.error().detail;
+      return done.has_value();
+    };
+    std::erase_if(to_replace_, [&](NodeId id) { return succeeds(members().replace(id, "")); });
+    std::erase_if(to_add_, [&](NodeId id) { return succeeds(members().add(sim::SimNetwork::address_of(id))); });
+    std::erase_if(to_remove_, [&](NodeId id) {
+      const topology::Catalog map = situation_.map();
+      if (topology::is_active(map, id) && cluster_.node(id).is_up()) return true;  // it never began
+      const auto plan = topology::is_active(map, id) ? admin::plan_loss(survey(), to_remove_) : fail(Code::invalid, "");
+      if (!succeeds(plan ? members().recover(*plan, ignore_line) : members().remove(id, ignore_line))) return false;
+      situation_.stop_for_good(id);
+      return situation_.map().member(id) == nullptr;
+    });
+    const health::Survey seen = survey();
+    for (const auto& [id, member] : seen.catalog.members) {
+      if (const auto found = obstacles_to_count(seen, id); !found.empty())
+        why = found.front().partition + ": " + found.front().why;
+    }
+    for (const auto& [name, keyspace] : seen.catalog.keyspaces) {
+      const bool is_system = keyspace.id == topology::system_keyspace;
+      if (const auto moves = admin::moves_in(seen, name); !is_system && !moves.empty()) why = admin::describe(moves);
+    }
+    if (why.empty() && to_remove_.empty()) return {};
+  }
+  return fail(Code::timeout, "the healed cluster does not come to rest: " + why);
+}
+
+Result<void> Procedures::regrow(const topology::Catalog& first) {
+  const fault::Geography& geography = cluster_.network().geography();
+  for (const auto& entry : first.members) {
+    const std::string& region = geography.region_of(entry.first);
+    const auto is_there = [&](const auto& member) { return geography.region_of(member.first) == region; };
+    const auto wanted = std::ranges::count_if(first.members, is_there);
+    while (std::ranges::count_if(situation_.map().members, is_there) < wanted) TRY(add(region));
+    while (std::ranges::count_if(situation_.map().members, is_there) > wanted)
+      TRY(remove(situation_.members_in_region_of(entry.first).back()));
+  }
+  return rebalance();
+}
+
+}  // namespace rift::chaos::storm
