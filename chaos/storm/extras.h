@@ -20,12 +20,12 @@ enum class Extra : std::uint8_t {
   expiries,        // thousands of keys expire
   far_clocks,      // a wall clock jumps by a day, or starts in 1970
   open_questions,  // clients leave an operation with an unknown outcome behind and go on
-  // A scenario of its own (mixed_run.h): merges, deletes, moves, new disks and bit rot in ap.
-  mixed,
-  rolling,       // a scenario of its own (rolling_run.h): nodes stop whenever that is said to be safe
-  regions,       // a scenario of its own (regional_run.h)
-  transactions,  // a scenario of its own (scenarios/transactions.h)
-  outages,       // a scenario of its own (scenarios/outages.cc)
+  // Each of these is a scenario of its own, in scenarios/.
+  mixed,    // merges, deletes, moves, new disks and bit rot in ap
+  rolling,  // nodes stop whenever that is said to be safe
+  regions,
+  transactions,
+  outages,  // faults that stay, and the procedures of the guides
 };
 
 struct ExtraSwitch {

@@ -1,5 +1,5 @@
-// Runs one seed of a scenario (scenario.h): a cluster under load and random faults, then a calm, then
-// every guarantee is checked against what happened. `rift sim` and the tests call it. The run
+// Runs one seed of a scenario (scenario.h): a cluster under load and random faults, then a calm,
+// then every guarantee is checked against what happened. `rift sim` and the tests call it. The run
 // depends on the options alone.
 #pragma once
 

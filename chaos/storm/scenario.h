@@ -17,8 +17,9 @@ struct Actor {
   std::function<void()> start{};
   std::function<void()> calm{};  // ends its faults
   std::function<void(NodeId)> node_down{};
-  std::function<std::size_t()> open_count{};                       // its operations that await a response
-  std::function<std::map<std::string, std::uint64_t>()> counts{};  // of its faults, by name
+  std::function<std::size_t()> open_count{};  // its operations that await a response
+  // Its faults, by name.
+  std::function<std::map<std::string, std::uint64_t>()> counts{};
 };
 
 // Makes an Actor of those functions that `object` has. Without `end`, the actor has no start.

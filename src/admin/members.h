@@ -120,7 +120,7 @@ Result<void> check_identity(const NodeIdentity& identity, const topology::Member
 // Refuses a change after which requests at a default level would fail (health/service.h). `next` is
 // the survey's map after the change. Errors: invalid.
 Result<void> check_keeps_service(const Survey& survey, const topology::Catalog& next);
-// The same for a keyspace, at its new levels. A change that the map forbids passes: nodes refuse it.
+// The same for a keyspace, at its new levels. The nodes themselves refuse an invalid change.
 Result<void> check_keeps_service(const Survey& survey, const topology::KeyspaceAlteration& change);
 
 // A node that refuses its status because it is overloaded still runs, so it must not count as

@@ -48,8 +48,9 @@ class Placement {
 
   // Rises when a move begins or ends.
   std::uint32_t number() const { return partition_->placement; }
-  std::size_t full_copies() const;                                        // topology::full_copies_of()
-  const std::vector<topology::LostOwner>& lost() const { return lost_; }  // topology::lost_owners_of()
+  // See full_copies_of() and lost_owners_of() in topology/loss.h.
+  std::size_t full_copies() const;
+  const std::vector<topology::LostOwner>& lost() const { return lost_; }
   bool reports_resyncs() const { return has_feature(view_->protocol, wire::Feature::resync_reports); }
   bool awaits_queued_move() const;  // that will make this node an owner
   bool is_moving() const { return !next_owners_.empty(); }

@@ -397,8 +397,8 @@ bool Caller::is_late(const Attempt& attempt, Time now) const {
   return now >= attempt.late_at && now >= lines_.at(attempt.node).free_at() + options_.attempt_timeout;
 }
 
-// A transaction across partitions may rightly wait for seconds, and its node ends that wait. Another
-// copy would compete with it for the same locks.
+// A transaction across partitions may rightly wait for seconds, and its node ends that wait.
+// Another copy would compete with it for the same locks.
 bool Caller::may_wait_for_locks(const Open& open, Time now) const {
   const topology::Keyspace* keyspace = catalog()->find(open.request.keyspace);
   if (open.request.verb != Verb::txn || !open.request.operands || open.is_resolving || keyspace == nullptr)

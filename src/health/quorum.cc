@@ -46,7 +46,7 @@ std::string why_unreliable(const Survey& survey, const Group& group, const Nodes
   return fmt::format("{}", fmt::join(reasons, "; "));
 }
 
-// Why waiting cannot help: a default level needs this very replica. Empty if there is no such level.
+// Why waiting cannot help: a default level needs this very replica. Empty if none does.
 std::string why_always_needed(const Survey& survey, const Group& group, const Nodes& replicas, NodeId node) {
   const topology::Catalog& map = survey.catalog;
   const topology::Keyspace& keyspace = *map.find(group.keyspace);

@@ -39,7 +39,7 @@ std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::ve
   return up.empty() ? 0 : heard_by(std::ranges::max(up, {}, heard_by));
 }
 
-// `region` is set if the replicas are those of one region. Lost owners count beside the present ones.
+// `region` is set if the replicas are those of one region. Lost owners count as replicas too.
 Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vector<NodeId>& replicas,
                        const Losses& lost = {}, const std::string& region = {}) {
   Tolerance it{.is_led = group.mode == Mode::ap || group.leader != NodeId(),

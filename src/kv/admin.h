@@ -29,7 +29,7 @@ struct NodeIdentity {
   std::uint64_t incarnation = 0;
   // From its configuration, for entering a cluster. Afterwards the cluster map decides.
   std::string region{};
-  bool is_expelled = false;  // the members refuse it, so its map is outdated; set by identity() only
+  bool is_expelled = false;  // the members refuse it, so its map is outdated; only in identity()
   friend bool operator==(const NodeIdentity&, const NodeIdentity&) = default;
 };
 

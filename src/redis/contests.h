@@ -28,6 +28,10 @@ class Contests {
   }
   void end_turn() { seen_.clear(); }
 
+  // Jobs without a contested key.
+  void note_other_job(Time now) { other_job_at_ = now; }
+  bool had_other_job_since(Time time) const { return other_job_at_ > time; }
+
   bool has_contested_key(const Job& job, Time now) const {
     return job.reads && !contested_until_.empty() && std::ranges::any_of(job.keys, [&](const Bytes& key) {
              const auto it = contested_until_.find(key);
@@ -47,6 +51,7 @@ class Contests {
 
   std::map<Bytes, Seen> seen_;  // by the last attempt that lost
   std::map<Bytes, Time> contested_until_;
+  Time other_job_at_ = Time::min();
 };
 
 }  // namespace rift::redis

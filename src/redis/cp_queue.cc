@@ -69,7 +69,7 @@ CpQueue::CpQueue(Options options, Shared& shared)
 
 void CpQueue::add(Job job) {
   job.hold.keeps_losing = contests_.has_contested_key(job, store_.now().steady);
-  if (!job.hold.keeps_losing) others_came_at_ = store_.now().steady;
+  if (!job.hold.keeps_losing) contests_.note_other_job(store_.now().steady);
   waiting_.push_back(std::move(job));
 }
 
@@ -85,14 +85,14 @@ Time CpQueue::free_at(std::uint64_t ticket) const {
 bool CpQueue::must_yield() {
   const auto is_held = [&](std::uint64_t ticket) { return free_at(ticket) > store_.now().steady; };
   if (!options_.takes_writes || !is_held(UINT64_MAX)) return false;
-  if (ticket_ == 0) ticket_ = new_ticket(shared_);
-  return is_held(ticket_) && store_.now().steady + txn_budget_min < waiting_.front().deadline;
+  if (claimed_.ticket == 0) claimed_.ticket = new_ticket(shared_);
+  return is_held(claimed_.ticket) && store_.now().steady + txn_budget_min < waiting_.front().deadline;
 }
 
 Time CpQueue::next_wake() const {
   if (!open_.empty()) return Time::max();
   if (waiting_.empty() || is_resting_) return waiters_.next_wake();
-  return std::min({waiters_.next_wake(), holds_.next_wake(), ready_ > 0 ? free_at(ticket_) : Time::max()});
+  return std::min({waiters_.next_wake(), holds_.next_wake(), ready_ > 0 ? free_at(claimed_.ticket) : Time::max()});
 }
 
 void CpQueue::advance() {
@@ -271,7 +271,7 @@ void CpQueue::on_conflict(Group& group) {
   const Duration attempt = may_be_slow ? store_.now().steady - group_began_ : Duration();
   if (group.is_bulk) conflicts_ += attempt > claim_per_conflict ? 2 : 1;
   if (group.is_bulk && conflicts_ >= conflicts_before_claim) {
-    for (const auto& [partition, part] : group.snapshot.parts()) claimed_.insert(partition);
+    for (const auto& [partition, part] : group.snapshot.parts()) claimed_.partitions.insert(partition);
     claim(std::max(conflicts_ * claim_per_conflict, 2 * attempt));
   }
   put_back(group, refusal);
@@ -290,7 +290,8 @@ bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
   }
   for (Job& job : group.jobs) {
     job.hold.keeps_losing = contests_.has_contested_key(job, now);
-    if (job.hold.keeps_losing && others_came_at_ > now - command_budget) holds_.pause(job, pause, refusal.text);
+    if (job.hold.keeps_losing && contests_.had_other_job_since(now - command_budget))
+      holds_.pause(job, pause, refusal.text);
   }
   if (std::ranges::none_of(group.jobs, [](const Job& job) { return job.hold.keeps_losing; })) return false;
   if (std::exchange(conflicts_, 0) >= conflicts_before_claim) claim(Duration::zero());
@@ -383,16 +384,15 @@ void CpQueue::put_back(Group& group, const Reply& to_the_late) {
 }
 
 void CpQueue::claim(Duration duration) {
-  if (ticket_ == 0) ticket_ = new_ticket(shared_);
-  for (const PartitionId partition : claimed_)
-    shared_.published.push_back(shared_.claims.claim(partition, ticket_, duration, store_.now().steady));
+  if (claimed_.ticket == 0) claimed_.ticket = new_ticket(shared_);
+  for (const PartitionId partition : claimed_.partitions)
+    shared_.published.push_back(shared_.claims.claim(partition, claimed_.ticket, duration, store_.now().steady));
 }
 
 void CpQueue::end_turn() {
   if (std::exchange(conflicts_, 0) >= conflicts_before_claim) claim(Duration::zero());
-  claimed_.clear();
+  claimed_ = {};
   contests_.end_turn();
-  ticket_ = 0;
   serves_few_ = false;
   likely_keys_.clear();
 }

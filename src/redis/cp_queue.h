@@ -93,7 +93,6 @@ class CpQueue {
   Waiters waiters_;
   Holds holds_{*keyspace_, store_};
   Contests contests_;
-  Time others_came_at_ = Time::min();  // the last job without a contested key
   std::deque<Job> waiting_;
   std::size_t ready_ = 0;                  // of waiting_, by the last Holds::sort()
   std::list<Group> open_;                  // under way, oldest first
@@ -105,8 +104,10 @@ class CpQueue {
   bool serves_few_ = false;         // the next group serves one waiter at most
   std::vector<Bytes> likely_keys_;  // those of the last run, if it has to be repeated
   int conflicts_ = 0;               // in a row
-  std::uint64_t ticket_ = 0;        // see Claims; 0: none
-  std::set<PartitionId> claimed_;
+  struct Claimed {
+    std::uint64_t ticket = 0;  // see Claims; 0: none
+    std::set<PartitionId> partitions;
+  } claimed_;
   // Of the last txn with this home; zero before the first one, and after its window has expired.
   std::map<PartitionId, OpId> ops_;
   // The latest run of txns with compares that had no pause between them.

@@ -30,8 +30,8 @@ void move_to(const Keyspace& keyspace, Partition& partition, std::vector<NodeId>
 // Makes the next owners fetch the data again, because one of the nodes has lost its disk.
 void restart_move(Partition& partition);
 
-// Returns `copies`. Errors: invalid, if there are fewer active members. But a cp keyspace that keeps
-// its replication factor after a loss uses all the members that there are.
+// Returns `copies`. Errors: invalid, if there are fewer active members. But a cp keyspace that
+// keeps its replication factor after a loss uses all the members that there are.
 Result<std::uint32_t> copies_to_place(const Catalog& catalog, const Keyspace& keyspace, std::uint32_t copies);
 // Gives each partition `copies` active owners, with as few moves as it takes. With Spread::even,
 // also spreads them over the regions, and until no member has two more of the keyspace than another

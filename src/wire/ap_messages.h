@@ -96,7 +96,7 @@ struct VersionsReply {
   bool catching_up = false;
   std::uint32_t placement = 0;
   std::uint64_t digest = 0;
-  causal::Hlc purged_to{};       // if not found: every version up to here was deleted, or has expired
+  causal::Hlc purged_to{};       // if not found: all versions up to here are deleted or expired
   bool has_region_data = false;  // it is catching up, but only with other regions
   friend bool operator==(const VersionsReply&, const VersionsReply&) = default;
 };
@@ -214,7 +214,7 @@ void fields(auto& io, Is<ResyncAck> auto& m) { io.scalar(1, m.token); }
 struct ResyncDone {
   static constexpr unsigned kind = 44;
   std::uint64_t token = 0;         // of the Resync
-  causal::Hlc horizon{};           // the asking owner may still hold values that were purged up to here
+  causal::Hlc horizon{};           // the asking owner may still hold values purged up to here
   bool lacks_region_data = false;  // the sender had not caught up with its own region
   friend bool operator==(const ResyncDone&, const ResyncDone&) = default;
 };

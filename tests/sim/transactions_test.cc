@@ -1,5 +1,5 @@
-// Storms with transactions (chaos/storm/scenarios/transactions.h), and faults after each message of one. With
-// RIFT_SIM_SEEDS, both run only a sample.
+// Storms with transactions (chaos/storm/scenarios/transactions.h), and faults after each message of
+// one. With RIFT_SIM_SEEDS, both run only a sample.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -206,7 +206,7 @@ void Audit::add_probe(const topology::Catalog& map, const model::Faults& faults,
   for (const PartitionId partition : probe.partitions)
     probe.duty =
         std::min(probe.duty, duty_of(faults, situation_.replicas(keyspace, *map.partition(partition)), probe.ask));
-  // The manual promises nothing of a member that is leaving, nor of a new disk before its clock check.
+  // The manual promises nothing of a leaving member, nor of a new disk before its clock check.
   const auto is_heard = [&](const auto& member) { return model::are_linked(faults, probe.ask.through, member.first); };
   const auto is_new = [&](const auto& member) {
     return is_heard(member) && member.second.first_partition > probe.partitions.front();

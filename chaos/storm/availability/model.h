@@ -36,7 +36,7 @@ struct Replicas {
   std::map<NodeId, std::set<NodeId>> refilling{};
 };
 
-// A read with a generous max_staleness counts as one at ONE. `erase` is any write that adds no data.
+// A read with a generous max_staleness counts as one at ONE. `erase`: a write that adds no data.
 enum class Access : std::uint8_t { read, put, erase };
 
 struct Ask {

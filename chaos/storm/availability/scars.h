@@ -9,8 +9,8 @@ namespace rift::chaos::storm {
 // there is none.
 std::string find_scar(const health::Survey& first, const health::Survey& now);
 
-// Deletes all keys, and waits for the purge. Then a replica may keep empty_replica_bytes_max, beside
-// its commit records and its memory of recent requests. Runs the world.
+// Deletes all keys, and waits for the purge. Then a replica may keep empty_replica_bytes_max,
+// beside its commit records and its memory of recent requests. Runs the world.
 constexpr std::size_t empty_replica_bytes_max = 1024;
 Result<void> delete_everything(sim::Cluster& cluster, Audit& audit, const topology::Catalog& map);
 

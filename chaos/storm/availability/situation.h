@@ -1,6 +1,6 @@
 // Situation: the lasting faults of a run, and what procedures have left unfinished under them. It
-// injects those faults, and describes the cluster to the model (model.h). It asks the nodes only for
-// the cluster map.
+// injects those faults, and describes the cluster to the model (model.h). It asks the nodes only
+// for the cluster map.
 #pragma once
 
 #include "chaos/storm/availability/model.h"

@@ -23,7 +23,7 @@ class Misreader {
   void reject_a_record(const std::string& name);
 
   sim::Cluster& cluster_;
-  Rng random_;                          // its own, so that a harmless misread leaves the run as it is
+  Rng random_;                          // its own, so that a harmless misread changes no run
   std::vector<std::string> keyspaces_;  // in which it rejects records
   std::function<void(NodeId)> on_down_;
   bool is_on_ = false;

@@ -1,5 +1,6 @@
-// The clients of a run with transactions (scenarios/transactions.h). They mix transactions with every other kind
-// of request on a few keys of `bank`, and keep each request with its responses for txn_judge.h.
+// The clients of a run with transactions (scenarios/transactions.h). They mix transactions with
+// every other kind of request on a few keys of `bank`, and keep each request with its responses for
+// txn_judge.h.
 #pragma once
 
 #include "chaos/sim/cluster.h"

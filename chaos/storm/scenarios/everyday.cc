@@ -1,5 +1,5 @@
-// The everyday scenario: cp and ap keyspaces under load and a storm of random faults (storm.h), then
-// a calm. Some seeds add an extra (extras.h).
+// The everyday scenario: cp and ap keyspaces under load and a storm of random faults (storm.h),
+// then a calm. Some seeds add an extra (extras.h).
 #include <algorithm>
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// A run of `rift sim --with outages` checks availability. In each round some faults strike and stay.
+// A run of `rift sim --with outages` checks availability. In each round, faults strike and stay.
 // An operator may then follow a guide, and another fault may strike. After each of these steps, an
 // audit compares all requests and health checks with the model (availability/model.h). In the end
 // the cluster gets its nodes back, and must equal a new one. Odd seeds have regions.

@@ -94,7 +94,7 @@ std::optional<NodeId> Leadership::successor_at_home(Time now) const {
   return first_in_leader_region(std::move(able), core_.options.partition, *core_.view);
 }
 
-// Other reasons than a stop may hold for the successor too. They need the circle of best_successor().
+// Any reason but a stop may hold for the successor too, so it needs the circle of best_successor().
 bool Leadership::transfer(raft::Reason why, Round& round, LogIndex enough) {
   auto to = why == raft::Reason::stopping ? successor_at_home(round.context.now) : std::nullopt;
   if (!to) to = best_successor(round.context.now, enough);

@@ -23,7 +23,8 @@ class DiskProbe {
     return {.age = at - finished_start_, .wait = std::max(took_, at - open_since_.value_or(at))};
   }
 
-  Duration wait() const { return open_since_ ? now() - *open_since_ : Duration(); }  // of the open test
+  // How long the open test has lasted.
+  Duration wait() const { return open_since_ ? now() - *open_since_ : Duration(); }
 
   // Call it with each ping.
   void tick() {

@@ -172,7 +172,7 @@ void Coordinator::on_confirmed(std::size_t part, Response response) {
   request_.op ? send_decision() : answer_decided();
 }
 
-// The leader may be cut off, and never answer. So one call gets no more than the attempt's patience.
+// The leader may be cut off, and never answer. So one call gets only the attempt's patience.
 void Coordinator::send_decision() {
   TxnCall call = call_to(txn_.home(), attempt_.decision, std::min(deadline_, now() + attempt_.patience));
   call.level = attempt_.may_be_decided ? Level::majority : request_.level;
