@@ -17,7 +17,7 @@ enum class Feature : std::uint8_t {
   eras = 2,              // topology::Partition::era in the map
   ping_reach = 3,        // PingAck::unreached
   merges = 4,            // merge policies, Redis databases and moves of ap partitions in the map
-  anti_entropy = 4,      // its messages; other new fields of ap are zero until all members take part
+  anti_entropy = 4,      // its messages; other new ap fields are zero until all members take part
   redis = 4,             // Publication, and the transactions of the Redis port
   users = 5,             // users and Keyspace::is_restoring in the map
   copy_batches = 6,      // Stores and StoreAcks
