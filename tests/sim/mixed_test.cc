@@ -1,4 +1,4 @@
-// Mixed runs (chaos/storm/mixed_run.h). `rift sim --with mixed --seeds N` replays a failure.
+// Mixed runs (chaos/storm/scenarios). `rift sim --with mixed --seeds N` replays a failure.
 #include <gtest/gtest.h>
 
 #include <set>

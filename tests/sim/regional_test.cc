@@ -1,4 +1,4 @@
-// Runs with regions (chaos/storm/regional_run.h). `rift sim --with regions --seeds N` replays one.
+// Runs with regions (chaos/storm/scenarios). `rift sim --with regions --seeds N` replays one.
 #include <gtest/gtest.h>
 
 #include <set>

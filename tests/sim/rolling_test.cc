@@ -1,4 +1,4 @@
-// Rolling runs (chaos/storm/rolling_run.h). `rift sim --with rolling --seeds N` replays a failure.
+// Rolling runs (chaos/storm/scenarios). `rift sim --with rolling --seeds N` replays a failure.
 #include <gtest/gtest.h>
 
 #include <set>

@@ -1,4 +1,4 @@
-// The faults of a rolling run (rolling_run.h). Each leaves a node that answers, but that a quorum
+// The faults of a rolling run (scenarios/). Each leaves a node that answers, but that a quorum
 // cannot rely on. They last until heal(), so that no lucky end hides a wrong verdict.
 #pragma once
 
