@@ -15,7 +15,7 @@ groups:
       - record: rift:unheard
         expr: >-
           max by (job, from) (rift_link_up) == 0
-            unless on (job, from) label_replace(rift_link_up, "from", "$1", "to", "(.+)")
+            unless on (job, from) label_replace(max by (job, to) (rift_link_up), "from", "$1", "to", "(.+)")
       # For those that are no longer targets. The next rule has the others.
       - alert: RiftNodeDown
         expr: >-

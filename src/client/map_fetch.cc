@@ -23,8 +23,8 @@ struct MapFetch::Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::CatalogResponse>> reader;
 };
 
-MapFetch::MapFetch(Loop& loop, const Dialer& dialer, bool is_pinned, Done done)
-    : loop_(loop), dialer_(dialer), is_pinned_(is_pinned), done_(std::move(done)) {}
+MapFetch::MapFetch(Loop& loop, const Dialer& dialer, Done done)
+    : loop_(loop), dialer_(dialer), done_(std::move(done)) {}
 MapFetch::~MapFetch() { ASSERT(call_ == nullptr); }
 
 void MapFetch::start(const std::string& address, const std::shared_ptr<grpc::Channel>& channel, Duration deadline) {
@@ -46,15 +46,14 @@ void MapFetch::cancel() {
 void MapFetch::finished(bool) {
   const auto call = std::move(call_);
   v1::CatalogResponse& answer = call->answer;
-  if (!call->status.ok()) return done_(Failed(to_read_error(call->status)), map_age_unknown, NodeId());
-  if (answer.expelled() && !is_pinned_)
-    return done_(fail(Code::not_ready, "the cluster has expelled this node"), map_age_unknown, NodeId());
+  if (!call->status.ok()) return done_(Failed(to_read_error(call->status)), {});
   keep_known_parts(*answer.mutable_catalog());
   // Earlier releases do not name themselves, but the cluster may get regions later.
   for (const v1::Member& member : answer.catalog().members()) {
     if (answer.node() == 0 && member.client_address() == call->address) answer.set_node(member.node());
   }
-  done_(to_catalog(answer.catalog()), rpc::to_duration(answer.map_age_ms()), NodeId(answer.node()));
+  done_(to_catalog(answer.catalog()),
+        {rpc::to_duration(answer.map_age_ms()), NodeId(answer.node()), answer.expelled()});
 }
 
 }  // namespace rift::client

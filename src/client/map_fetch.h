@@ -9,6 +9,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "client/channel.h"
+#include "kv/map_age.h"
 #include "rpc/loop.h"
 #include "topology/catalog.h"
 
@@ -24,11 +25,15 @@ using rpc::Tag;
 
 class MapFetch {
  public:
-  // Also gets what the node has reported: the age of the map, and its id (0 in earlier releases).
-  using Done = std::function<void(Result<topology::Catalog>, Duration, NodeId)>;
+  // What the node reports beside the map.
+  struct Origin {
+    Duration map_age = map_age_unknown;
+    NodeId node{};  // 0 in earlier releases
+    bool is_expelled = false;
+  };
+  using Done = std::function<void(Result<topology::Catalog>, const Origin&)>;
 
-  // Only a pinned client takes the map of an expelled node.
-  MapFetch(Loop& loop, const Dialer& dialer, bool is_pinned, Done done);
+  MapFetch(Loop& loop, const Dialer& dialer, Done done);
   ~MapFetch();
 
   bool is_running() const { return call_ != nullptr; }
@@ -43,7 +48,6 @@ class MapFetch {
 
   Loop& loop_;
   const Dialer& dialer_;
-  bool is_pinned_;
   Done done_;
   std::unique_ptr<Call> call_;
   Tag<MapFetch> finished_{this, &MapFetch::finished};

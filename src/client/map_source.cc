@@ -35,6 +35,12 @@ Result<topology::Catalog> MapSource::check(Result<topology::Catalog> map, const 
   return map;
 }
 
+Result<topology::Catalog> MapSource::check_expelled(topology::Catalog map) {
+  if (is_pinned_) return map;
+  outdated_ = std::move(map);
+  return fail(Code::not_ready, "the cluster has expelled this node");
+}
+
 // Rejects the map of another cluster, whose node may have taken over an address of this one.
 // Accepts it only if this cluster is gone.
 Result<topology::Catalog> MapSource::reject_other_cluster(Result<topology::Catalog> map, const topology::Catalog* own,
@@ -51,6 +57,7 @@ Result<topology::Catalog> MapSource::reject_other_cluster(Result<topology::Catal
 
 std::vector<std::string> MapSource::addresses(const topology::Catalog* own) const {
   std::vector<std::string> known = endpoints_;
+  if (own == nullptr && outdated_) own = &*outdated_;
   if (is_pinned_ || own == nullptr) return known;
   for (const auto& [node, member] : own->members) {
     const bool is_known = std::find(known.begin(), known.end(), member.client_address) != known.end();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,9 @@ class MapSource {
   Question next(const topology::Catalog* own);
   // Takes the answer to the last question. Returns the map only if the client may use it.
   Result<topology::Catalog> check(Result<topology::Catalog> map, const topology::Catalog* own, Time now);
+  // Call it first if the node was expelled. Its map is outdated, so only a pinned client may use it.
+  // Others take from it the addresses at which to ask for their first map.
+  Result<topology::Catalog> check_expelled(topology::Catalog map);
   // A node of the client's own cluster has answered some request.
   void hear() { home_.hear(); }
 
@@ -35,6 +39,7 @@ class MapSource {
 
   const std::vector<std::string> endpoints_;
   const bool is_pinned_;
+  std::optional<topology::Catalog> outdated_;
   std::size_t next_ = 0;
   std::string asked_;  // the last address
   caller::HomeCluster home_;

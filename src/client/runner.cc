@@ -93,10 +93,7 @@ Runner::Runner(ClientOptions options, Dialer dialer)
                .preference = options_.prefers_one_node ? random_seed() : 0,
                .region = options_.region},
               Rng(random_seed())),
-      map_fetch_(loop_, dialer_, !options_.pin.empty(),
-                 [this](Result<topology::Catalog> map, Duration age, NodeId source) {
-                   map_fetched(std::move(map), age, source);
-                 }),
+      map_fetch_(loop_, dialer_, std::bind_front(&Runner::map_fetched, this)),
       peers_(loop_, dialer_, options_.attempt_timeout,
              {.stream = {.deliver = [this](std::vector<Response> responses) { receive(std::move(responses)); },
                          .announce =
@@ -312,8 +309,9 @@ void Runner::fetch_map() {
   map_fetch_.start(address, peers_.channel(address), deadline);
 }
 
-void Runner::map_fetched(Result<topology::Catalog> map, Duration map_age, NodeId source) {
+void Runner::map_fetched(Result<topology::Catalog> map, const MapFetch::Origin& origin) {
   const Time now = steady_now();
+  if (map && origin.is_expelled) map = map_source_.check_expelled(std::move(*map));
   map = map_source_.check(std::move(map), caller_.catalog().get(), now);
   if (!map) {
     // Tell a client at once that its credentials are wrong. Later, it asks the other nodes too.
@@ -323,7 +321,8 @@ void Runner::map_fetched(Result<topology::Catalog> map, Duration map_age, NodeId
     return;
   }
   peers_.set_cluster(map->cluster);
-  caller_.observe(std::make_shared<const topology::Catalog>(std::move(*map)), now, map_age, fetch_begun_, source);
+  caller_.observe(std::make_shared<const topology::Catalog>(std::move(*map)), now, origin.map_age, fetch_begun_,
+                  origin.node);
   watches_.observe(caller_.catalog(), now, caller_.map_age(now), fetch_begun_);
   map_.set(caller_.catalog(), caller_.map_age(now));
   end(waits_.arrived(fetch_begun_));

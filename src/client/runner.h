@@ -80,7 +80,7 @@ class Runner {
   void receive(std::vector<Response> responses);
   std::optional<Time> wake_at() const;
   void fetch_map();
-  void map_fetched(Result<topology::Catalog> map, Duration map_age, NodeId source);
+  void map_fetched(Result<topology::Catalog> map, const MapFetch::Origin& origin);
   std::string address_of(NodeId node) const;
   void stop();
 

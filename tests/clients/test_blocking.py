@@ -18,7 +18,7 @@ import riftkv
 from clusters import PATIENCE, eventually, run
 from riftkv import NotDone, Retry, Unknown, _caller, _loop
 from riftkv._back_off import BackOff
-from riftkv._nodes import refusal
+from riftkv._nodes import Nodes, refusal
 from scripted_nodes import ScriptedNodes, stay_silent
 
 
@@ -80,6 +80,28 @@ def test_another_node_answers_for_a_silent_one(nodes: ScriptedNodes, client: rif
     nodes.at = lambda _, node, context: node == 0 and (stay_silent(context), left.append(context.time_remaining()))
     assert client.keyspace("cp").add("7", 1, deadline=20) == 7
     assert nodes.applied[b"7"] == 1 and eventually(lambda: left, "the first copy ends")[0] > 1
+
+
+@pytest.mark.parametrize("is_alive", [True, False])
+def test_a_transaction_across_partitions_is_sent_again_only_if_its_node_is_silent(
+        nodes: ScriptedNodes, monkeypatch: pytest.MonkeyPatch, is_alive: bool) -> None:
+    async def probe(_: object, address: str, timeout: float) -> Any:
+        probed.append(address)
+        return None if is_alive or not copies else refusal("timeout", "no response")
+
+    def at(point: str, node: int, context: Any) -> None:
+        copies.append(node)
+        if len(copies) == 1:
+            eventually(lambda: len(probed) > 5, "the client looks at the node", 0.01) if is_alive else stay_silent(context)
+
+    probed, copies, nodes.at = [], [], at
+    for number in (1, 2):
+        nodes.map.keyspaces[0].partitions.add(id=number)
+    monkeypatch.setattr(_caller, "ATTEMPT_TIMEOUT", 0.02)
+    monkeypatch.setattr(Nodes, "probe", probe)
+    with riftkv.connect(nodes.addresses, deadline=PATIENCE) as client:
+        client.keyspace("cp").txn().put("a", "").put("b", "").commit()
+    assert (len(copies) == 1) == is_alive
 
 
 @pytest.mark.parametrize("name", ["cp", "ap"])

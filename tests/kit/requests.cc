@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "wire/protocol.h"
+
 namespace rift::kit {
 namespace {
 
@@ -93,7 +95,8 @@ topology::ViewPtr view_of(topology::Catalog catalog, NodeId self, std::vector<No
   return std::make_shared<const topology::View>(
       topology::View{.catalog = std::make_shared<const topology::Catalog>(std::move(catalog)),
                      .self = self,
-                     .reachable = std::move(reachable)});
+                     .reachable = std::move(reachable),
+                     .protocol = wire::protocol_newest});
 }
 
 std::vector<NodeId> nodes_of(std::initializer_list<std::uint32_t> numbers) {

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import grpc
 import pytest
-from clusters import Cluster, eventually
+from clusters import Cluster, eventually, run
 from prometheus import DEPLOY, TOOLS, fetch, prometheus
 from riftkv.v1 import kv_pb2
 
@@ -32,6 +32,18 @@ def test_promtool_finds_nothing(closed: Cluster) -> None:
             str(TOOLS / "promtool"), "check", "metrics", input=fetch(f"http://{node.settings['http']}/metrics")
         )
         assert (done.returncode, done.stdout + done.stderr) == (0, "")
+
+
+@pytest.mark.skipif(TOOLS.parent.name == "env", reason="conda-forge's Prometheus has no promtool")
+@pytest.mark.parametrize("is_heard", [0, 1])
+def test_a_member_that_is_no_longer_scraped_is_down_if_no_peer_hears_it(tmp_path: Path, is_heard: int) -> None:
+    links = {("n1", "n2"): 1, ("n2", "n1"): 1, ("n3", "n1"): 0, ("n3", "n2"): is_heard}
+    series = [{"series": f'rift_link_up{{job="rift",from="{a}",to="{b}"}}', "values": f"{up}x5"} for (a, b), up in links.items()]
+    firing = [] if is_heard else [{"labels": '{from="n3"}', "value": 1}]
+    query = 'max by (from) (ALERTS{alertname="RiftNodeDown",alertstate="firing",severity="critical"})'
+    test = {"input_series": series, "promql_expr_test": [{"expr": query, "eval_time": "4m", "exp_samples": firing}]}
+    (tmp_path / "test.yaml").write_text(json.dumps({"rule_files": [str(DEPLOY / "alerts.yaml")], "tests": [{"interval": "1m", **test}]}))
+    run(TOOLS / "promtool", "test", "rules", tmp_path / "test.yaml")
 
 
 def test_prometheus_loads_the_rules_and_answers_every_panel(closed: Cluster, tmp_path: Path) -> None:

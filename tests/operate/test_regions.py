@@ -108,6 +108,22 @@ def test_a_cluster_is_labelled_and_rebalanced_while_it_serves(tmp_path: Path) ->
         assert stored_keys(rift, "bank") == stored_keys(rift, "carts") == set(written)
 
 
+def test_an_expelled_node_gives_no_client_its_region(tmp_path: Path) -> None:
+    with running(tmp_path) as cluster:
+        rift, lost = cluster.rift, cluster.nodes[2]
+        rift("members label n1 n2 --region us")
+        rift("members label n3 --region asia")
+        rift("keyspace create carts --mode ap --partitions 1 --read local_majority --write local_majority")
+        cluster.await_health()
+        lost.stop(kill=True)
+        rift("members recover --lost asia --accept-loss")
+        lost.start()
+        eventually(lambda: "node.expelled" in lost.log.read_text(), "a member expels n3")
+        rift(f"put --ks carts k v --endpoints {lost.address}")
+        with riftkv.connect(lost.address, deadline=PATIENCE) as client:
+            assert client.keyspace("carts").get("k").value == b"v"
+
+
 def test_a_backup_keeps_the_settings_that_the_cluster_can_use(tmp_path: Path) -> None:
     with running(tmp_path, 1, region="us") as cluster:
         rift = cluster.rift

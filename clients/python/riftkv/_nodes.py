@@ -154,6 +154,7 @@ class Nodes:
         self._favourites: dict[str, str] = {}  # by keyspace
         self._avoided_until: dict[str, float] = {}  # by address
         self._left: set[str] = set()  # the addresses of members that are leaving or have left
+        self._referred: list[str] = []  # where to ask for the first map, by the map of an expelled node
         self._last_heard = endpoints[0]
         self._refresh: asyncio.Task[None] | None = None
         self.map = admin.Catalog()
@@ -173,7 +174,7 @@ class Nodes:
         _process_of[self] = os.getpid()
 
     def addresses(self) -> list[str]:
-        members = [] if self.is_pinned else [member.client_address for member in self.map.members]
+        members = [] if self.is_pinned else [member.client_address for member in self.map.members] or self._referred
         known = list(dict.fromkeys(self._endpoints + [address for address in members if address]))
         # Members that are leaving still serve, so they remain for when no other node answers.
         return [address for address in known if address not in self._left or address in members] or known
@@ -265,6 +266,8 @@ class Nodes:
                 fetched = await _ended(asked)
                 is_outdated = fetched.expelled and not self.is_pinned
                 why_not = "the cluster has expelled this node" if is_outdated else self._why_not(fetched.catalog)
+                if is_outdated and not self.map.members:
+                    self._referred = [member.client_address for member in fetched.catalog.members]
                 if not why_not:
                     self._take_map(fetched.catalog)
                     # Earlier releases do not name themselves, but the cluster may get regions later.

@@ -12,8 +12,9 @@ std::uint32_t region_number(NodeId node) { return (node.value() - 1) / 4; }
 
 class RegionalCluster : public RepairingCluster {
  public:
-  explicit RegionalCluster(std::vector<NodeId> owners, std::uint32_t count = 8, topology::Merge merge = {})
-      : RepairingCluster(merge, count, start_clean) {
+  explicit RegionalCluster(std::vector<NodeId> owners, std::uint32_t count = 8, topology::Merge merge = {},
+                           Tune tune = start_clean)
+      : RepairingCluster(merge, count, std::move(tune)) {
     for (const NodeId node : nodes()) crash(node);
     topology::Catalog next = changed([&](topology::Keyspace& k) {
       k.copies = static_cast<std::uint32_t>(owners.size());
@@ -66,6 +67,46 @@ TEST(ApRegions, AfterAnAcceptedLossALocalReadHearsMoreOwners) {
   c.run_for(seconds(5));
   c.isolate(NodeId(3));
   c.must(1, kit::get("k"), Level::local_majority);
+}
+
+TEST(ApRegions, ALossInAnotherRegionStopsNoLocalRead) {
+  RegionalCluster c(kit::nodes_of({1, 2, 3, 5, 6, 7}));
+  c.isolate(NodeId(3));
+  c.change([](topology::Keyspace& k) {
+    std::erase(k.partitions[0].owners, NodeId(7));
+    k.partitions[0].lost.push_back({.node = NodeId(7), .region = "r1"});
+  });
+  c.must(1, kit::get("k"), Level::local_majority);
+}
+
+// Two nodes of r0 have each write, and r1 is cut off. Of two new disks, neither can vouch for the
+// other: r1 alone may have a write at EACH_MAJORITY then.
+TEST(ApRegions, ANewDiskCountsLocallyOnceItHasTheDataOfItsRegion) {
+  for (const std::vector<NodeId>& replaced : {kit::nodes_of({1}), kit::nodes_of({1, 2})}) {
+    std::vector<NodeId> recovering;
+    RegionalCluster c(kit::nodes_of({1, 2, 3, 5, 6, 7}), 8, {}, [&](NodeId node, Options& options) {
+      options.unclean_start = false;
+      options.recovering = std::ranges::count(recovering, node) > 0;
+    });
+    c.isolate(NodeId(3));
+    c.must(1, kit::put("k", "v"), Level::each_majority);
+    for (const NodeId node : recovering = replaced) {
+      c.crash(node);
+      env::WriteBatch everything;
+      for (const env::Table table : {env::Table::meta, env::Table::state_ap, env::Table::hint, env::Table::ledger})
+        everything.erase_range(table, std::string_view("\0", 1), "\xff");
+      MUST(c.at(node).store().apply(everything));
+    }
+    c.heal();
+    for (const NodeId node : replaced) MUST(c.restart(node));
+    c.split(kit::nodes_of({1, 2, 3, 4}), kit::nodes_of({5, 6, 7, 8}));
+    c.run_for(seconds(5));
+    if (replaced.size() == 1) c.split(kit::nodes_of({1, 3}), kit::nodes_of({2, 4, 5, 6, 7, 8}));
+    const auto read = c.call(NodeId(1), at_level(kit::get("k"), Level::local_majority));
+    EXPECT_EQ(read->outcome == Outcome::done, replaced.size() == 1) << read->why;
+    EXPECT_EQ(read->found, replaced.size() == 1);
+    EXPECT_EQ(c.call(NodeId(1), at_level(kit::get("k"), Level::majority))->outcome, Outcome::not_done);
+  }
 }
 
 // Requests at random levels, while random nodes are cut off, the partition moves, and nodes learn

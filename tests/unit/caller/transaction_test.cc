@@ -23,6 +23,22 @@ TEST(CallerTxn, ReadsItsOwnWritesInEveryPartition) {
   }
 }
 
+TEST(CallerTxn, IsSentAgainOnlyOnceItsNodeIsInDoubt) {
+  World w;
+  const auto map = MUST(topology::create_keyspace(*three_nodes(), {.name = "wide", .mode = Mode::cp, .partitions = 4}));
+  w.caller.observe(std::make_shared<const topology::Catalog>(map), w.now);
+  Operation txn{.keyspace = "wide", .verb = Verb::txn, .key = "a", .deadline = std::chrono::seconds(30)};
+  for (const char* key : {"a", "b", "c", "d", "e"})
+    txn.operands.ensure().then_steps.push_back({.verb = Verb::del, .key = key});
+  w.caller.submit(RequestId(1), txn, w.now);
+  const Send first = w.sent();
+  for (int i = 0; i < 10; ++i) w.pass(milliseconds(500));
+  EXPECT_TRUE(w.silent());
+  w.caller.doubt(first.node, w.now);
+  w.wait();
+  EXPECT_NE(w.sent().node, first.node);
+}
+
 // The locked write opens the dedup window, or keeps its floor until it is full.
 TEST(CallerTxn, ALockedKeyHoldsUpNoOtherAndKeepsItsOperationId) {
   for (const bool opens : {true, false}) {
