@@ -27,7 +27,7 @@ class MapSource {
   Question next(const topology::Catalog* own);
   // Takes the answer to the last question. Returns the map only if the client may use it.
   Result<topology::Catalog> check(Result<topology::Catalog> map, const topology::Catalog* own, Time now);
-  // Call it first if the node was expelled. Its map is outdated, so only a pinned client may use it.
+  // Call it first if the node was expelled. Its map is outdated, so only a pinned client uses it.
   // Others take from it the addresses at which to ask for their first map.
   Result<topology::Catalog> check_expelled(topology::Catalog map);
   // A node of the client's own cluster has answered some request.

@@ -19,6 +19,7 @@ from clusters import PATIENCE, eventually, run
 from riftkv import NotDone, Retry, Unknown, _caller, _loop
 from riftkv._back_off import BackOff
 from riftkv._nodes import Nodes, refusal
+from riftkv.v1 import kv_pb2 as kv
 from scripted_nodes import ScriptedNodes, stay_silent
 
 
@@ -87,7 +88,7 @@ def test_a_transaction_across_partitions_is_sent_again_only_if_its_node_is_silen
         nodes: ScriptedNodes, monkeypatch: pytest.MonkeyPatch, is_alive: bool) -> None:
     async def probe(_: object, address: str, timeout: float) -> Any:
         probed.append(address)
-        return None if is_alive or not copies else refusal("timeout", "no response")
+        return None if is_alive or address not in [nodes.addresses[node] for node in copies[:1]] else refusal("timeout", "no response")
 
     def at(point: str, node: int, context: Any) -> None:
         copies.append(node)
@@ -95,6 +96,7 @@ def test_a_transaction_across_partitions_is_sent_again_only_if_its_node_is_silen
             eventually(lambda: len(probed) > 5, "the client looks at the node", 0.01) if is_alive else stay_silent(context)
 
     probed, copies, nodes.at = [], [], at
+    nodes.reply = lambda *_: kv.Reply(code="ok", outcome=kv.OUTCOME_DONE, results={"succeeded": True, "items": [{}, {}]})
     for number in (1, 2):
         nodes.map.keyspaces[0].partitions.add(id=number)
     monkeypatch.setattr(_caller, "ATTEMPT_TIMEOUT", 0.02)
