@@ -60,14 +60,15 @@ Result<Rebalancing> rebalance(const Members& members, const RebalanceRequest& re
   const Survey survey = TRY(members.survey_of_links());
   const Alter alter = run == Run::dry ? alter_copy_of(survey.catalog) : std::bind_front(&Members::alter, &members);
   Survey planned = survey;
-  Rebalancing done = TRY(rebalance(survey.catalog, request, [&](const auto& change) -> Result<topology::Catalog> {
+  const auto alter_if_safe = [&](const auto& change) -> Result<topology::Catalog> {
     if (change.moves != Moves::abort) TRY(check_keeps_service(planned, change));
     auto altered = alter(change);
     // The next keyspace is placed by the load that this one leaves.
     if (auto next = topology::alter_keyspace(planned.catalog, change); altered && next)
       planned.catalog = std::move(*next);
     return altered;
-  }));
+  };
+  Rebalancing done = TRY(rebalance(survey.catalog, request, alter_if_safe));
   if (run == Run::dry) done.map = survey.catalog;
   return done;
 }

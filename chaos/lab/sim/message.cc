@@ -32,6 +32,9 @@ std::pair<std::string_view, std::string_view> phase_words(const wire::TxnMessage
       return {"finish", "to apply its intent and unlock"};
     case wire::TxnPhase::inquire:
       return {"inquire", "for the decision, because a lock is overdue"};
+    case wire::TxnPhase::count_records:
+    case wire::TxnPhase::drop_records:
+      return {"trim", "to delete old commit records"};
     case wire::TxnPhase::forget:
       break;
   }
