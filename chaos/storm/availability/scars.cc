@@ -60,7 +60,7 @@ std::size_t bytes_in(env::Reader& disk, env::Table table, const env::Range& rang
 
 std::string find_leftover(sim::Cluster& cluster, const topology::Keyspace& keyspace, NodeId id) {
   if (const auto keys = cluster.inspect(id, keyspace.name).value(); !keys.empty())
-    return "still has the key " + keys.front().key;
+    return fmt::format("still has the {} {}", keys.front().deleted ? "tombstone of" : "key", keys.front().key);
   sim::SimDisk& disk = cluster.node(id).disk();
   for (const ReplicaStatus& replica : cluster.status(id).replicas) {
     const auto is_it = [&](const topology::Partition& it) { return it.id == replica.partition; };

@@ -95,6 +95,11 @@ model::Faults Situation::faults(const topology::Catalog& map) const {
   return now;
 }
 
+topology::Catalog Situation::map() const {
+  if (auto newest = cluster_.catalog()) last_map_ = std::move(*newest);
+  return last_map_;
+}
+
 bool Situation::is_healthy() const {
   const model::Faults now = faults(map());
   return now.down.empty() && now.hanging.empty() && now.full.empty() && now.cuts.empty();

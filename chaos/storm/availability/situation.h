@@ -36,7 +36,7 @@ class Situation {
   model::Replicas replicas(const topology::Keyspace& keyspace, const topology::Partition& partition) const;
   bool is_healthy() const;
   bool is_partial() const { return is_partial_; }
-  topology::Catalog map() const { return cluster_.catalog().value(); }
+  topology::Catalog map() const;  // the newest that a running node has, or had last
   std::vector<NodeId> running_members() const;
   std::vector<NodeId> members_in_region_of(NodeId id) const;
   void note(const std::string& what);
@@ -50,6 +50,7 @@ class Situation {
   std::set<NodeId> hanging_;
   std::set<NodeId> gone_;
   bool is_partial_ = false;
+  mutable topology::Catalog last_map_;
   topology::Catalog before_;  // the procedure
   std::vector<NodeId> new_disks_;
   std::map<PartitionId, model::Replicas> unfinished_;

@@ -28,6 +28,10 @@ bool is_final(Code refusal) {
 // after it. But other nodes may reach the leader.
 Code out_of_reach(Mode mode) { return mode == Mode::cp ? Code::no_leader : Code::level_unreachable; }
 
+bool needs_any_replica(const Request& request) {
+  return request.level == Level::one && !is_write(request.verb) && request.verb != Verb::watch;
+}
+
 // The answer to a read of siblings has the newest one twice. Between nodes it travels once, or the
 // answer might not fit into a frame.
 void for_each_with_siblings(Response& response, void (*change)(Bytes& value, const Collection& siblings)) {
@@ -98,7 +102,8 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
     return;
   }
   const bool may_miss_leader = topology::has_regions(*map_.catalog()) || leader_wait_.is_active();
-  const bool may_forward_again = keyspace.mode == Mode::ap || (request.verb != Verb::watch && may_miss_leader);
+  const bool may_forward_again =
+      keyspace.mode == Mode::ap || needs_any_replica(request) || (request.verb != Verb::watch && may_miss_leader);
   const RequestId id = open_request(std::move(origin), request, keyspace, may_forward_again);
   send_forward(id, target, std::move(request));
 }
@@ -161,11 +166,13 @@ bool Router::forward_again(OpenRequest& open, const Response& response) {
 
 // An owner of an ap partition has done nothing because of its own state: for example, its clock is
 // wrong, its replica is damaged, or it was never reached. Ask the next owner in their order. Each
-// one is asked once.
+// one is asked once. The same holds for a cp read at ONE that has met a replica without data.
 bool Router::forward_to_next_owner(OpenRequest& open, const Response& response) {
-  if (open.arrival.kind.mode != Mode::ap) return false;
-  if (open.forwarded_to == NodeId() || !open.copy || response.outcome != Outcome::not_done || is_final(response.code))
-    return false;
+  if (!open.copy || response.outcome != Outcome::not_done || is_final(response.code)) return false;
+  const bool may_pass = open.arrival.kind.mode == Mode::ap
+                            ? open.forwarded_to != NodeId()
+                            : needs_any_replica(*open.copy) && response.code == Code::not_ready;
+  if (!may_pass) return false;
   const topology::Partition* partition = map_.catalog()->partition(open.partition);
   if (partition == nullptr || open.deadline <= loop_.now().steady) return false;
   const auto owners = nearest_owners(*map_.view(), *partition, open.copy->level);
