@@ -63,7 +63,8 @@ std::string why_not_at(Level level, bool hears, const NodeStatus& status, const 
                                   hears && !has_resynced ? lost_owners_of(keyspace, partition) : Losses());
   if (keyspace.sloppy && status.reachable.size() >= quorums.front().needed) return {};
   std::vector<NodeId> usable = usable_peers(status, [&](const Shortcomings& told) {
-    return hears && std::ranges::count(is_local ? told.behind_in_region : told.behind, partition.id) > 0;
+    return (hears || keyspace.mode == Mode::cp) &&
+           std::ranges::count(is_local ? told.behind_in_region : told.behind, partition.id) > 0;
   });
   const bool catches_up = is_owner && own->role == ReplicaRole::catching_up;
   if (!is_owner || !(takes_part(own->role) || (catches_up && (!hears || (is_local && has_region_data(*own))))))

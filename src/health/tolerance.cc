@@ -24,8 +24,9 @@ struct Tolerance {
   friend auto operator<=>(const Tolerance&, const Tolerance&) = default;  // the weakest first
 };
 
-// Replicas beyond a cut cannot help.
-std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::vector<NodeId> up, bool is_regional) {
+// Replicas beyond a cut cannot help. Without `through`, the leader or the best replica counts them.
+std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::vector<NodeId> up, bool is_regional,
+                               NodeId through = {}) {
   std::erase_if(up, [&](NodeId node) {
     const ReplicaState state = state_of(survey, group, node);
     const bool counts_here = is_regional && state == ReplicaState::no_part && group.replicas.contains(node) &&
@@ -35,6 +36,7 @@ std::ptrdiff_t count_available(const Survey& survey, const Group& group, std::ve
   const auto heard_by = [&](NodeId node) {
     return std::ranges::count_if(up, [&](NodeId other) { return survey.are_connected(node, other); });
   };
+  if (through != NodeId()) return heard_by(through);
   if (holds(up, group.leader)) return heard_by(group.leader);
   return up.empty() ? 0 : heard_by(std::ranges::max(up, {}, heard_by));
 }
@@ -50,6 +52,12 @@ Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vect
   const std::ptrdiff_t needed = std::clamp<std::ptrdiff_t>(it.copies, 1, full / 2 + 1);
   const std::ptrdiff_t spare = is_changing_voters(group) ? 0 : std::max<std::ptrdiff_t>(it.reliable - needed, 0);
   it.spare = std::min(it.available - needed, spare);
+  // A replica that has resynced counts no lost owners, and clients turn to it.
+  const auto has_resynced = [&](NodeId node) {
+    return group.replicas.contains(node) && counter(group.replicas.at(node), "awaited_after_loss") == 0 &&
+           count_available(survey, group, replicas, !region.empty(), node) > it.copies / 2;
+  };
+  if (it.spare < 0 && !lost.empty() && std::ranges::any_of(replicas, has_resynced)) it.spare = 0;
   return it;
 }
 

@@ -60,8 +60,9 @@ bool is_served(const Response& response, Level level) {
 
 }  // namespace
 
-sim::SimClient& Audit::client_of(NodeId id, bool retries) {
-  auto& client = clients_[{id, retries}];
+sim::SimClient& Audit::client_of(NodeId id, Duty duty) {
+  const bool retries = duty != Duty::must_not;
+  auto& client = clients_[{id, duty}];
   if (client == nullptr) {
     const sim::SimClient::Options options{.sink = SinkId(first_audit_sink + clients_.size()),
                                           .pinned = id,
@@ -77,7 +78,9 @@ void Audit::node_down(NodeId id) {
 
 void Audit::send(NodeId through, caller::Operation operation, const std::function<void(const Response&)>& done) {
   ++run_.result.operations;
-  client_of(through, true).submit(std::move(operation), [done](const caller::Completion& end) { done(end.response); });
+  client_of(through, Duty::may).submit(std::move(operation), [done](const caller::Completion& end) {
+    done(end.response);
+  });
 }
 
 Response Audit::ask(NodeId through, caller::Operation operation) {
@@ -154,7 +157,7 @@ Audit::Service Audit::run(const std::string& when, const health::Survey& survey)
     cluster_.node(id).admin().catalog([&](Result<topology::Catalog> map) { maps_[id] = MUST(std::move(map)); });
   for (const auto& [id, map] : maps_) {
     const auto shared = std::make_shared<const topology::Catalog>(map);
-    for (const bool retries : {false, true}) client_of(id, retries).observe(shared);
+    for (const Duty duty : {Duty::must_not, Duty::may, Duty::must}) client_of(id, duty).observe(shared);
     for (const auto& [name, keyspace] : map.keyspaces) {
       if (keyspace.id != topology::system_keyspace) add_probes(id, map, keyspace);
     }
@@ -234,7 +237,7 @@ void Audit::send_probe(Probe& probe) {
                       : is_forbidden           ? "sim.must_be_refused"
                                                : "sim.may_be_served"];
   const Time end = run_.world.now() + refusal_deadline;
-  client_of(probe.ask.through, !is_forbidden)
+  client_of(probe.ask.through, probe.duty)
       .submit(probe.operation, [this, &probe, is_forbidden, end](const caller::Completion& done) {
         --open_;
         const Response& response = done.response;

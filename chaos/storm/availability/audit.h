@@ -45,7 +45,8 @@ class Audit {
   // Whether the probes that `is_meant` were served; nothing if the model cannot tell, or none is.
   using Observed = std::optional<bool>;
 
-  sim::SimClient& client_of(NodeId id, bool retries);
+  // A client holds requests back behind those that hang, so each duty has its own.
+  sim::SimClient& client_of(NodeId id, model::Duty duty);
   void load_again();
   void add_probes(NodeId id, const topology::Catalog& map, const topology::Keyspace& keyspace);
   void add_probe(const topology::Catalog& map, const model::Faults& faults, Probe probe);
@@ -63,7 +64,7 @@ class Audit {
   Run& run_;
   sim::Cluster& cluster_;
   Situation& situation_;
-  std::map<std::pair<NodeId, bool>, std::unique_ptr<sim::SimClient>> clients_;
+  std::map<std::pair<NodeId, model::Duty>, std::unique_ptr<sim::SimClient>> clients_;
   std::map<std::pair<PartitionId, std::string>, Bytes> keys_;
   std::map<NodeId, topology::Catalog> maps_;  // each running member's own, at the last audit
   std::deque<Probe> probes_;

@@ -56,7 +56,8 @@ Audit::Observed Audit::observe_anywhere(const topology::Keyspace& keyspace, Leve
   return serves_all;
 }
 
-// A node that is leaving, or whose own disk hangs, is not ready whatever it still serves.
+// A node that is leaving, or whose own disk hangs, is not ready whatever it still serves. One that
+// only forwards may be too careful in a partial partition, or while the voters differ from the map.
 Audit::Service Audit::check_readiness() {
   Service service;
   for (const auto& [id, map] : maps_) {
@@ -68,6 +69,12 @@ Audit::Service Audit::check_readiness() {
       if (*is_served && !is_excused) service.emplace(id, name);
       const auto ready = health::check_serves(status, map, name);
       if (ready.has_value() == (*is_served && !is_excused)) continue;
+      const auto may_underrate = [&, id = id, &keyspace = keyspace](const topology::Partition& it) {
+        return !holds(it.owners, id) &&
+               (situation_.is_partial() ||
+                (keyspace.mode == Mode::cp && !situation_.replicas(keyspace, it).others.empty()));
+      };
+      if (!ready && std::ranges::any_of(keyspace.partitions, may_underrate)) continue;
       fail(ready ? fmt::format("/readyz of {} says that it serves {}, but requests fail there", to_string(id), name)
                  : fmt::format("{} serves {}, but its /readyz says: {}", to_string(id), name, ready.error().detail));
     }

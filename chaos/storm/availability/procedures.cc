@@ -304,13 +304,15 @@ Result<void> Procedures::finish() {
 
 Result<void> Procedures::regrow(const topology::Catalog& first) {
   const fault::Geography& geography = cluster_.network().geography();
-  for (const auto& entry : first.members) {
-    const std::string& region = geography.region_of(entry.first);
-    const auto is_there = [&](const auto& member) { return geography.region_of(member.first) == region; };
-    const auto wanted = std::ranges::count_if(first.members, is_there);
-    while (std::ranges::count_if(situation_.map().members, is_there) < wanted) TRY(add(region));
-    while (std::ranges::count_if(situation_.map().members, is_there) > wanted)
-      TRY(remove(situation_.members_in_region_of(entry.first).back()));
+  const auto surplus_beside = [&](NodeId id) {
+    const auto is_there = [&](const auto& it) { return geography.region_of(it.first) == geography.region_of(id); };
+    return std::ranges::count_if(situation_.map().members, is_there) - std::ranges::count_if(first.members, is_there);
+  };
+  for (const auto& [id, member] : first.members) {
+    while (surplus_beside(id) < 0) TRY(add(geography.region_of(id)));
+  }
+  for (const auto& [id, member] : first.members) {
+    while (surplus_beside(id) > 0) TRY(remove(situation_.members_in_region_of(id).back()));
   }
   return rebalance();
 }

@@ -40,13 +40,16 @@ Result<void> delete_keys(sim::Cluster& cluster, Audit& audit, const topology::Ke
                    [](const Response&) {});
     }
     if (keyspace.mode == Mode::ap) continue;
+    // The range delete reports its revision only if it finds a key.
+    TRY(demand_done(audit.ask(
+        owner, {.keyspace = keyspace.name, .verb = Verb::put, .key = audit.key_in(keyspace, partition.id, "last")})));
     caller::Operation operation{
         .keyspace = keyspace.name, .verb = Verb::del_range, .operands = Operands(), .partition = partition.id};
     const Response deleted = audit.ask(owner, operation);
     TRY(demand_done(deleted));
     operation.verb = Verb::compact;
     operation.operands->revision = deleted.results->revision;
-    if (operation.operands->revision != Revision()) TRY(demand_done(audit.ask(owner, operation)));
+    TRY(demand_done(audit.ask(owner, operation)));
   }
   return {};
 }

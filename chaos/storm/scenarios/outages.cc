@@ -86,7 +86,7 @@ class OutageRun {
     const bool has_procedure = random.chance(0.8);
     const std::uint64_t faults = has_procedure ? random.below(4) : 1 + random.below(3);
     for (std::uint64_t i = 0; i < faults; ++i) situation_.inject(/*may_be_partial=*/!has_procedure);
-    if (faults > 0) run_.world.run_for(adapt_time);
+    run_.world.run_for(adapt_time);
     const Audit::Service before = audit("under lasting faults");
     if (has_procedure && run_.result.passed()) follow_a_guide(before);
     if (run_.result.passed() && random.chance(0.5)) {

@@ -237,17 +237,20 @@ void Node::finish_moves() {
                  [this](const Result<topology::Catalog>&) { under_way_.finishes_moves = false; });
 }
 
-// Notes for the peers which ap replicas are catching up. Records in the map that the owners of a
-// partition have resynced after a loss; if that fails, the next ping tries again.
+// Notes for the peers which replicas are catching up, or know no leader. Records in the map that
+// the owners of a partition have resynced after a loss; if that fails, the next ping tries again.
 void Node::follow_resyncs() {
   if (!map_.catalog()) return;
   Shortcomings found{.disk_hangs = std::max(loop_.sync_wait(), disk_probe_.wait()) >= limits::sync_hangs_from};
   std::vector<topology::Resynced> reports;
   for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
-    if (keyspace.mode != Mode::ap) continue;
     for (const topology::Partition& partition : keyspace.partitions) {
       if (!holds(partition.owners, options_.self) || !loop_.hosts(partition.id)) continue;
       const Replica& replica = *loop_.replica(partition.id);
+      if (keyspace.mode == Mode::cp) {
+        if (leader_known_to(replica) == NodeId()) found.behind.push_back(partition.id);
+        continue;
+      }
       note_if_behind(partition.id, replica, found);
       if (const auto report = resynced(replica)) reports.push_back(*report);
     }

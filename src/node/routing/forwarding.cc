@@ -29,7 +29,8 @@ bool is_final(Code refusal) {
 Code out_of_reach(Mode mode) { return mode == Mode::cp ? Code::no_leader : Code::level_unreachable; }
 
 bool needs_any_replica(const Request& request) {
-  return request.level == Level::one && !is_write(request.verb) && request.verb != Verb::watch;
+  const bool is_weak = request.level == Level::one || request.max_staleness > Duration::zero();
+  return is_weak && !is_write(request.verb) && request.verb != Verb::watch;
 }
 
 // The answer to a read of siblings has the newest one twice. Between nodes it travels once, or the
@@ -166,12 +167,11 @@ bool Router::forward_again(OpenRequest& open, const Response& response) {
 
 // An owner of an ap partition has done nothing because of its own state: for example, its clock is
 // wrong, its replica is damaged, or it was never reached. Ask the next owner in their order. Each
-// one is asked once. The same holds for a cp read at ONE that has met a replica without data.
+// one is asked once. The same holds for any read that one replica can serve, but not this one.
 bool Router::forward_to_next_owner(OpenRequest& open, const Response& response) {
   if (!open.copy || response.outcome != Outcome::not_done || is_final(response.code)) return false;
-  const bool may_pass = open.arrival.kind.mode == Mode::ap
-                            ? open.forwarded_to != NodeId()
-                            : needs_any_replica(*open.copy) && response.code == Code::not_ready;
+  const bool lacks_data = response.code == Code::not_ready || response.code == Code::no_leader;
+  const bool may_pass = open.arrival.kind.mode == Mode::ap || (lacks_data && needs_any_replica(*open.copy));
   if (!may_pass) return false;
   const topology::Partition* partition = map_.catalog()->partition(open.partition);
   if (partition == nullptr || open.deadline <= loop_.now().steady) return false;

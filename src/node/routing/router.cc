@@ -231,7 +231,9 @@ void Router::finish(Response response) {
 }
 
 void Router::serve(Origin origin, Request request, const topology::Keyspace& keyspace) {
-  const bool may_forward = keyspace.mode == Mode::cp && !request.forwarded && request.verb != Verb::watch;
+  // An ap replica asks the others by itself, except for a scan.
+  const bool may_forward =
+      !request.forwarded && (keyspace.mode == Mode::cp ? request.verb != Verb::watch : request.verb == Verb::scan);
   open_request(std::move(origin), request, keyspace, may_forward);
   if (keyspace.mode == Mode::cp && leader_wait_.is_active() &&
       leader_wait_.must_wait(request, local_leader(request.partition), loop_.now().steady))
