@@ -55,7 +55,7 @@ struct PendingHints {
 // What a node that answers pings cannot do for a quorum. It tells its peers.
 struct Shortcomings {
   bool disk_hangs = false;
-  // The ap partitions in which it counts toward no read above LOCAL_MAJORITY.
+  // The partitions where it counts toward no ap read above LOCAL_MAJORITY, or toward no cp quorum.
   std::vector<PartitionId> behind{};
   std::vector<PartitionId> behind_in_region{};  // of these: nor toward that level
   friend bool operator==(const Shortcomings&, const Shortcomings&) = default;

@@ -294,6 +294,11 @@ void prepare_stop(Mode mode, Replica& replica, Turn& turn) {
 
 NodeId leader_known_to(const Replica& replica) { return static_cast<const cp::CpReplica&>(replica).raft().leader(); }
 
+bool votes_under_leader(NodeId self, const Replica& replica) {
+  const raft::Raft& raft = static_cast<const cp::CpReplica&>(replica).raft();
+  return raft.leader() != NodeId() && raft.config() != nullptr && raft.config()->is_voter(self);
+}
+
 Result<env::Range> data_range(Mode mode, PartitionId partition, env::Reader& reader) {
   if (mode == Mode::ap) return wire::ap_data_range(partition, first_generation);
   return wire::cp_data_range(partition, TRY(cp::find_space(partition, reader)).generation);

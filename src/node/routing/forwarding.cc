@@ -170,8 +170,10 @@ bool Router::forward_again(OpenRequest& open, const Response& response) {
 // one is asked once. The same holds for any read that one replica can serve, but not this one.
 bool Router::forward_to_next_owner(OpenRequest& open, const Response& response) {
   if (!open.copy || response.outcome != Outcome::not_done || is_final(response.code)) return false;
-  const bool lacks_data = response.code == Code::not_ready || response.code == Code::no_leader;
-  const bool may_pass = open.arrival.kind.mode == Mode::ap || (lacks_data && needs_any_replica(*open.copy));
+  const bool is_unready = response.code == Code::not_ready || response.code == Code::no_leader;
+  const bool may_pass = open.arrival.kind.mode == Mode::ap
+                            ? open.forwarded_to != NodeId() || is_unready || open.verb == Verb::scan
+                            : is_unready && needs_any_replica(*open.copy);
   if (!may_pass) return false;
   const topology::Partition* partition = map_.catalog()->partition(open.partition);
   if (partition == nullptr || open.deadline <= loop_.now().steady) return false;

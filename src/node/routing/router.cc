@@ -231,9 +231,10 @@ void Router::finish(Response response) {
 }
 
 void Router::serve(Origin origin, Request request, const topology::Keyspace& keyspace) {
-  // An ap replica asks the others by itself, except for a scan.
+  // An ap replica asks the others by itself, except for a scan, or a write that it may not stamp.
+  const bool may_be_unable = request.verb == Verb::scan || !map_.view()->is_clock_checked;
   const bool may_forward =
-      !request.forwarded && (keyspace.mode == Mode::cp ? request.verb != Verb::watch : request.verb == Verb::scan);
+      !request.forwarded && (keyspace.mode == Mode::cp ? request.verb != Verb::watch : may_be_unable);
   open_request(std::move(origin), request, keyspace, may_forward);
   if (keyspace.mode == Mode::cp && leader_wait_.is_active() &&
       leader_wait_.must_wait(request, local_leader(request.partition), loop_.now().steady))
