@@ -235,6 +235,22 @@ TEST_F(LockedKey, TheTimeInTheQueueCountsTowardsThePatience) {
   EXPECT_LT(replica(leader).txns().intent({1, 2})->record.patience, 2s);
 }
 
+TEST_F(LockedKey, CommitRecordsGiveWayOnFullDisks) {
+  const LogIndex vote = write(prepare(1, {add_one})).receipt.index;
+  write(commit(TxnPhase::finish, 1, vote, partition()));
+  const auto stored = [&] {
+    const env::Range range = wire::cp_txn_commit_range(partition(), Generation(1));
+    return MUST(at(leader).store().scan(env::Table::state_cp, range, 9, 1 << 20)).size();
+  };
+  run_for(std::chrono::seconds(1));
+  EXPECT_EQ(stored(), 1U);
+  topology::View view = *kit::view_of(catalog(), leader, nodes());
+  for (const NodeId node : nodes()) view.full.insert(node);
+  at(leader).store().set_pressure(env::Pressure::disk_full);
+  at(leader).observe(std::make_shared<const topology::View>(view));
+  EXPECT_TRUE(run_until([&] { return stored() == 0; }));
+}
+
 TEST_F(LockedKey, AFullDiskRefusesAPrepareButNotItsCommit) {
   const LogIndex vote = write(prepare(1, {add_one})).receipt.index;
   at(leader).store().set_pressure(env::Pressure::disk_full);
