@@ -223,6 +223,10 @@ json answer_for_nodes(const json& request, cluster::Supervisor& supervisor, cons
   };
   json answer = outcome({});
   for (const NodeId node : *nodes) {
+    const bool is_down = std::ranges::any_of(supervisor.report(), [&](const cluster::NodeReport& it) {
+      return it.node == node && it.state == cluster::NodeState::stopped;
+    });
+    if (verb == "kill" && nodes->size() > 1 && is_down) continue;
     if (json of_one = act(node); answer.at("ok").get<bool>()) answer = std::move(of_one);
   }
   return answer;

@@ -200,7 +200,7 @@ void plan_ap(const Survey& survey, const Group& group, LossPlan& plan) {
     return;
   }
   plan.consequences.push_back(
-      fmt::format("{}: {} of {} replicas are left{}, and quorums will count only the survivors once all of them have "
+      fmt::format("{}: {} of {} replicas are left{}, and quorums will count only the survivors once they have "
                   "resynced; writes stored only on {} are lost{}",
                   group.name, left, group.owners.size(), reports.aside(), names_of(plan.loss.lost),
                   next.empty() ? "; " + restore_advice(survey, group, reports) : ""));

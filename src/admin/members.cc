@@ -133,10 +133,15 @@ Result<void> check_not_overloaded(const Survey& survey, NodeId node) {
 Result<void> check_keeps_service(const Survey& survey, const topology::Catalog& next) {
   const auto outage = health::outage_after_change(survey, next);
   if (!outage) return {};
-  return rift::fail(Code::invalid,
-                    fmt::format("{0}: {1}. First start or reconnect the missing nodes, or give {2} another default "
-                                "level with `rift keyspace alter {2} --read LEVEL --write LEVEL`",
-                                outage->partition, outage->why, outage->keyspace));
+  const auto is_missing = [&](const auto& node) {
+    return !survey.are_connected(survey.nodes.begin()->first, node.first);
+  };
+  return rift::fail(
+      Code::invalid,
+      fmt::format("{0}: {1}. First {3}give {2} other default levels until the replicas are in place: "
+                  "`rift keyspace alter {2} --read LEVEL --write LEVEL`",
+                  outage->partition, outage->why, outage->keyspace,
+                  std::ranges::any_of(survey.nodes, is_missing) ? "bring the missing nodes back, or " : ""));
 }
 
 Result<void> check_keeps_service(const Survey& survey, const topology::KeyspaceAlteration& change) {

@@ -46,8 +46,8 @@ class RegionExamination {
       const std::string& configured = reply->status.identity.region;
       const std::string& region = topology::region_of(map_, node);
       if (configured.empty() || configured == region) continue;
-      report(fmt::format("node.region of {} is {}, but the cluster map decides, and has {}", to_string(node),
-                         configured, region.empty() ? "none" : region),
+      report(fmt::format("node.region of {} is {}, but the cluster map, which takes precedence, has {}",
+                         to_string(node), configured, region.empty() ? "none" : region),
              fmt::format("correct its configuration, or run rift members label {} --region {}", to_string(node),
                          configured));
     }
@@ -144,10 +144,12 @@ class RegionExamination {
     if (!health::has_default_level(keyspace, Level::local_majority)) return;
     constexpr std::size_t advised = 3;
     const bool has_nodes = std::ranges::all_of(regions_, [](const auto& it) { return it.second.size() >= advised; });
-    const std::string more =
-        fmt::format("{}rift keyspace alter {} --replication-factor {}",
-                    has_nodes ? "" : "run three nodes in each region, then ", keyspace.name, advised * regions_.size());
     const std::string rebalance = "rift keyspace rebalance " + keyspace.name;
+    const std::size_t copies = advised * regions_.size();
+    const std::string more = (has_nodes ? "" : "run three nodes in each region, then ") +
+                             (keyspace.copies == copies ? rebalance
+                                                        : fmt::format("rift keyspace alter {} --replication-factor {}",
+                                                                      keyspace.name, copies));
     const bool fills_all = regions_with(rebalanced, 0).empty();
     if (const auto none = regions_with(keyspace, 0); !none.empty())
       report(fmt::format("partitions of {} have no replica in {}, so LOCAL_MAJORITY fails there", keyspace.name,

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "health/levels.h"
 #include "health/quorum.h"
 #include "health/tolerance.h"
 #include "health/wording.h"
@@ -82,9 +83,15 @@ void find_unsettled_groups(const Survey& survey, std::vector<Diagnosis>& found) 
 
 void find_lost_quorums(const Survey& survey, std::vector<Diagnosis>& found) {
   std::vector<std::string> names;
+  std::vector<std::string> need_all;
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    if (margins_of(survey, keyspace).majority < 0) names.push_back(name);
+    const health::Margins margins = margins_of(survey, keyspace);
+    if (margins.majority < 0) names.push_back(name);
+    if (margins.all < 0 && health::has_default_level(keyspace, Level::all)) need_all.push_back(name);
   }
+  if (!need_all.empty())
+    found.push_back(replica_problem("requests fail at the default level ALL in " + health::short_list(need_all),
+                                    "bring the missing replicas back, or use another level"));
   if (!names.empty())
     found.push_back(
         replica_problem("the quorum is lost in " + health::short_list(names), "rift status shows which requests fail"));

@@ -50,7 +50,7 @@ std::optional<Quorum> unmet_quorum(const Survey& survey, const Placed& placed, L
 
 std::string describe_unmet(const Quorum& quorum, Level level, NodeId through) {
   if (quorum.replicas.empty())
-    return fmt::format("{} would fail in {}, which has no replica", to_string(level), quorum.region);
+    return fmt::format("{} would fail in {}, which would have no replica", to_string(level), quorum.region);
   return fmt::format("{} would fail through {}, which cannot use {} of {}", to_string(level), to_string(through),
                      quorum.needed, names_of(quorum.replicas));
 }

@@ -143,10 +143,12 @@ std::string what_can_fail(const Survey& survey, const topology::Keyspace& keyspa
   const Tolerance worst = std::ranges::min(all);
   const auto alike = std::ranges::count(all, worst);
   const std::string where = alike < std::ssize(all) ? fmt::format(" {} of {} partitions have", alike, all.size()) : "";
+  const bool fails_at_all = has_default_level(keyspace, Level::all) && margins_of(survey, keyspace).all < 0;
+  const char* at_all = fails_at_all ? "; requests FAIL at the default level ALL" : "";
   const bool has_unreliable = worst.is_led && worst.spare >= 0 && worst.reliable < worst.available;
   return fmt::format("{}:{} {} of {} replicas available{}; {}", keyspace.name, where, worst.available, worst.copies,
                      has_unreliable ? fmt::format(", but only {} healthy", worst.reliable) : "",
-                     describe_tolerance(keyspace, worst) + describe_regions(survey, keyspace));
+                     describe_tolerance(keyspace, worst) + describe_regions(survey, keyspace) + at_all);
 }
 
 }  // namespace rift::health

@@ -178,7 +178,8 @@ std::size_t count_lost_in(std::span<const LostOwner> lost, std::string_view regi
       lost, [&](const LostOwner& owner) { return region.empty() || owner.region.empty() || owner.region == region; }));
 }
 
-// The placement stays, because a coordinator with the older map only asks more owners.
+// A coordinator with the older map only asks more owners. But a move must fetch again: it needs
+// fewer sources from now on, and those may have lacked writes when it fetched from them.
 Catalog end_losses(const Catalog& catalog, const std::vector<Resynced>& reports) {
   Catalog result = catalog;
   for (auto& [name, keyspace] : result.keyspaces) {
@@ -188,6 +189,7 @@ Catalog end_losses(const Catalog& catalog, const std::vector<Resynced>& reports)
       if (full_copies_of(keyspace, partition) <= copies) continue;
       partition.lost.clear();
       partition.resynced_copies = copies;
+      restart_move(partition);
       result.epoch = MapEpoch(catalog.epoch.value() + 1);
     }
   }

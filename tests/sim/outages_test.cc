@@ -55,7 +55,10 @@ std::vector<model::Faults> failures_of_the_table(NodeId neighbour) {
 std::string row_of(Mode mode, Level level) {
   const model::Replicas replicas{
       .mode = mode, .present = mode == Mode::ap ? nodes_from(1, 9) : model::Nodes{NodeId(1), NodeId(4), NodeId(7)}};
-  std::string row = "| " + std::string(to_string(mode)) + ", " + std::string(to_string(level)) + " |";
+  std::string name(to_string(level));
+  for (char& letter : name) letter = static_cast<char>(std::toupper(letter));
+  std::string row =
+      "| " + std::string(to_string(mode)) + ", " + name + (level == Level::any ? " (only writes) |" : " |");
   for (const model::Faults& faults : failures_of_the_table(replicas.present[1])) {
     const auto works = [&](model::Access access) {
       const model::Duty duty = duty_of(faults, replicas, {NodeId(1), level, access});

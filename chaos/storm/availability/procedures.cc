@@ -72,7 +72,7 @@ std::string Procedures::run_one() {
   const auto& [name, procedure] = choices[random.below(choices.size())];
   situation_.note(name);
   const auto done = procedure();
-  situation_.note(done ? name + "_done" : name + "_not_done: " + done.error().detail);
+  situation_.note(done ? name + "_done" : name + "_refused_or_stuck: " + done.error().detail);
   if (!done && is_healthy && (done.error().code != Code::invalid || name == "label"))
     run_.result.failures.push_back(
         fmt::format("the procedure {} failed on a healthy cluster: {}", name, done.error().detail));

@@ -136,8 +136,10 @@ Exit add(const Context& context, const MembersOptions& options) {
 
 void tell_next_step(const topology::Catalog& map, const Target& target) {
   if (topology::has_regions(map)) {
-    tell("Every member has a region. Next, spread the replicas: rift keyspace rebalance{0}, then rift doctor{0}\n",
-         target.flag());
+    tell(
+        "Every member has a region. Next, spread the replicas: rift keyspace rebalance{0}, then rift doctor{0}\n"
+        "Reads at regional levels may miss earlier writes until `rift converge KEYSPACE` succeeds.\n",
+        target.flag());
   } else if (!admin::labelled_members(map).empty()) {
     tell("Regions are not in effect until every member has one. Still to label: {}\n",
          names_of(admin::unlabelled_members(map)));

@@ -143,6 +143,11 @@ Exit show(const Context& context, const Tally& tally, double wall_seconds) {
     write_out("{} passed, {} failed   traces {}   {} operations\n", tally.passed, tally.failed, traces,
               tally.operations);
     write_out("{:.2f} simulated hours in {:.0f} s\n", to_seconds(tally.simulated) / 3600, wall_seconds);
+    if (tally.marks.contains("sim.must_be_served")) {
+      const auto count_of = [&](const char* mark) { return tally.marks.contains(mark) ? tally.marks.at(mark) : 0; };
+      write_out("by the model, {} requests had to be served, {} had to fail, and {} could do either\n",
+                count_of("sim.must_be_served"), count_of("sim.must_be_refused"), count_of("sim.may_be_served"));
+    }
     for (const auto& [name, count] : tally.faults) write_out("  fault  {:<32} {}\n", name, count);
     for (const auto& [name, count] : tally.marks) write_out("  mark   {:<32} {}\n", name, count);
   }

@@ -7,6 +7,10 @@
 namespace rift::cp {
 namespace {
 
+// More than any record. Records are dropped whole, so without this slack each delete would leave
+// the next one less room, until no record is left.
+constexpr std::uint64_t delete_room_step = 512;
+
 struct KeptCommit {
   LogIndex index{};
   std::uint64_t bytes = 0;
@@ -69,7 +73,8 @@ Result<void> add_commit_record(const wire::TxnRecord& record, RecordGrowth growt
   }
   TRY(count_commit_records(state, turn));
   const wire::AppliedRecord& applied = state.applied();
-  const std::uint64_t room = growth == RecordGrowth::none ? applied.txn_records.bytes : wire::txn_commit_bytes_max;
+  const std::uint64_t in_use = (applied.txn_records.bytes + delete_room_step - 1) / delete_room_step * delete_room_step;
+  const std::uint64_t room = growth == RecordGrowth::none ? in_use : wire::txn_commit_bytes_max;
   const auto kept = [&] { return applied.txn_commits - applied.txn_records.dropped; };
   while (kept() == wire::txn_commits_kept || (kept() > 0 && applied.txn_records.bytes + encoded.size() > room))
     TRY(drop_oldest_commit(state, turn));

@@ -248,7 +248,8 @@ void Node::follow_resyncs() {
       if (!holds(partition.owners, options_.self) || !loop_.hosts(partition.id)) continue;
       const Replica& replica = *loop_.replica(partition.id);
       if (keyspace.mode == Mode::cp) {
-        if (!votes_under_leader(options_.self, replica)) found.behind.push_back(partition.id);
+        if (!loop_.runs(partition.id) || !votes_under_leader(options_.self, replica))
+          found.behind.push_back(partition.id);
         continue;
       }
       note_if_behind(partition.id, replica, found);

@@ -31,7 +31,8 @@ TEST(RegionFindings, BeginWithTheFirstLabel) {
   cluster.label({"us", "us", "eu", "", ""});
   EXPECT_THAT(region_warnings(cluster), HasSubstr("n4, n5 have no region"));
   cluster.status(n3).identity.region = "us";
-  EXPECT_THAT(region_warnings(cluster), HasSubstr("node.region of n3 is us, but the cluster map decides, and has eu"));
+  EXPECT_THAT(region_warnings(cluster),
+              HasSubstr("node.region of n3 is us, but the cluster map, which takes precedence, has eu"));
 }
 
 TEST(RegionFindings, GoByTheVotersAndNotByTheMap) {

@@ -173,13 +173,21 @@ TEST_F(CommitRecords, StayWithinTheirBytesAndDoNotGrowByDeletes) {
     const bool deletes = round % 3 == 0;
     run(1 + random.below(2500), 2 + static_cast<std::uint32_t>(random.below(4)), deletes ? Verb::del : Verb::put, true);
     const std::uint64_t bytes = check_stored();
-    ASSERT_LE(bytes, deletes ? before : wire::txn_commit_bytes_max) << round;
+    ASSERT_LE(bytes, deletes ? (before + 511) / 512 * 512 : wire::txn_commit_bytes_max) << round;
+    ASSERT_GE(bytes + 512, before) << round;
     most = std::max(most, before = bytes);
     if (random.chance(0.3)) restart();
   }
   EXPECT_GT(most, wire::txn_commit_bytes_max - 100);
   send(request_of({.phase = TxnPhase::drop_records}));
   EXPECT_EQ(check_stored(), 0U);
+}
+
+TEST_F(CommitRecords, OutlastDeletesOfChangingSizes) {
+  run(20, 2, Verb::put, true);
+  const std::uint64_t before = check_stored();
+  for (std::uint32_t i = 0; i < 200; ++i) run(1, 2 + i % 3, Verb::del, true);
+  EXPECT_GT(check_stored(), before / 2);
 }
 
 TEST_F(CommitRecords, OfAnEarlierReleaseAreTrimmedFromTheOldestOn) {

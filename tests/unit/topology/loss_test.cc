@@ -4,6 +4,7 @@
 
 #include "tests/kit/node_ids.h"
 #include "topology/changes.h"
+#include "topology/moves.h"
 #include "topology/verify.h"
 
 namespace rift::topology {
@@ -29,6 +30,19 @@ Catalog cluster_with_bank(std::uint32_t count) {
 const Partition& bank(const Catalog& catalog) { return catalog.find("bank")->partitions.front(); }
 const Partition& carts(const Catalog& catalog) { return catalog.find("carts")->partitions.front(); }
 const Partition& system_of(const Catalog& catalog) { return catalog.find("_system")->partitions.front(); }
+
+TEST(EndLosses, RestartsAMoveThatHasFetchedBeforeTheResync) {
+  const Catalog before = cluster_with_bank(5);
+  Catalog moving = MUST(accept_loss(before, {.epoch = before.epoch, .lost = nodes({4})}));
+  Keyspace& keyspace = moving.keyspaces.at("carts");
+  move_to(keyspace, keyspace.partitions[0], nodes({1, 2, 5}));
+  EXPECT_EQ(lost_owners_of(keyspace, carts(moving)).size(), 1U);
+  const std::uint32_t placement = carts(moving).placement;
+  EXPECT_EQ(end_losses(moving, {{carts(moving).id, placement - 1, 2}}).epoch, moving.epoch);
+  const Catalog ended = end_losses(moving, {{carts(moving).id, placement, 2}});
+  EXPECT_TRUE(lost_owners_of(keyspace, carts(ended)).empty());
+  EXPECT_GT(carts(ended).placement, placement);
+}
 
 TEST(AcceptLoss, FoundsAgainWhatCannotDecideAndOnlyThat) {
   const Catalog before = cluster_with_bank(5);
