@@ -19,6 +19,7 @@ Result<topology::Catalog> label_members(const Members& members, const std::vecto
   const Survey survey = TRY(members.survey_of_links());
   topology::Catalog map = survey.catalog;
   // A mistake in the last name must not leave the command half done.
+  for (const NodeId node : nodes) TRY(topology::label_member(map, node, region));
   for (const NodeId node : nodes) {
     map = TRY(topology::label_member(map, node, region));
     TRY(check_keeps_service(survey, map));

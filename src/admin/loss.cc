@@ -332,17 +332,6 @@ std::vector<std::string> join_partitions(const Survey& survey, const std::vector
   return joined;
 }
 
-void note_missing_cp_replicas(const Survey& survey, LossPlan& plan) {
-  Nodes left = topology::active_members(survey.catalog);
-  std::erase_if(left, [&](NodeId node) { return holds(plan.loss.lost, node); });
-  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    if (keyspace.mode == Mode::ap || keyspace.id == topology::system_keyspace || keyspace.copies <= left.size())
-      continue;
-    plan.consequences.push_back(fmt::format(
-        "{} keeps its replication factor {}: add nodes, then run `rift keyspace rebalance`", name, keyspace.copies));
-  }
-}
-
 void note_members_that_stay(const Survey& survey, LossPlan& plan) {
   for (const auto& [node, member] : survey.catalog.members) {
     const bool is_survivor = std::any_of(plan.loss.survivors.begin(), plan.loss.survivors.end(),
@@ -391,7 +380,6 @@ Result<LossPlan> plan_loss(const Survey& survey, const Nodes& lost) {
     }
   }
   plan.consequences = join_partitions(survey, plan.consequences);
-  note_missing_cp_replicas(survey, plan);
   note_members_that_stay(survey, plan);
   for (const NodeId node : best_informed_first(survey)) {
     if (const NodeStatus* status = survey.status(node); status != nullptr && status->epoch == plan.loss.epoch)

@@ -290,7 +290,7 @@ bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
   }
   for (Job& job : group.jobs) {
     job.hold.keeps_losing = contests_.has_contested_key(job, now);
-    if (job.hold.keeps_losing && contests_.had_other_job_since(now - command_budget))
+    if (job.hold.keeps_losing && contests_.had_other_job_since(job.deadline - command_budget))
       holds_.pause(job, pause, refusal.text);
   }
   if (std::ranges::none_of(group.jobs, [](const Job& job) { return job.hold.keeps_losing; })) return false;

@@ -53,7 +53,8 @@ def test_a_lost_quorum_is_reported_and_its_recovery_explained(tmp_path: Path) ->
         assert re.findall(r"^(\S+) .* UNREACHABLE", status, re.M) == ["n2", "n3"]
         assert "bank: 1 of 3 replicas available; QUORUM LOST" in status
         plan = rift.refused("members recover --lost n2,n3").splitlines()
-        assert [line.partition(":")[0] for line in plan[1:-2]] == ["bank (all 2 partitions)", "carts (all 16 partitions)"]
+        assert [line.partition(":")[0] for line in plan[1:-3]] == ["bank (all 2 partitions)", "carts (all 16 partitions)"]
+        assert plan[-3].startswith("bank keeps its replication factor 3")
         assert "split brain" in plan[-2] and plan[-1].startswith("Dry run")
 
 

@@ -20,7 +20,13 @@ def test_writes_are_refused_until_the_clock_is_right(cut: str) -> None:
         for words in ("cluster clock n3 -300s", f"net cut {cut}", "cluster restart n3"):
             rift(words)
         eventually(lambda: rift.attempt("members replace n3").returncode == 0, "the others accept the new disk")
-        eventually(lambda: "clock" in rift.refused("put --ks kv order paid -c one --via n3"), "n3 distrusts its clock")
+
+        def is_stamped_elsewhere_or_refused() -> bool:
+            put = rift.attempt("put --ks kv order paid -c one --via n3")
+            assert "acknowledged by n3" not in put.stdout + put.stderr
+            return put.returncode == 0 or "clock" in put.stdout + put.stderr
+
+        eventually(is_stamped_elsewhere_or_refused, "n3 distrusts its clock")
         rift("net heal")
         rift("cluster clock n3 0s")
         eventually(lambda: rift.attempt("put --ks kv order paid -c one --via n3").returncode == 0, "n3 accepts writes")

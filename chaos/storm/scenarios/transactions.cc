@@ -102,7 +102,8 @@ class TxnRun {
     for (const auto& [id, node] : cluster_.nodes()) {
       if (!node->is_up() || node->protocol() == wire::protocol_newest) continue;
       for (const ReplicaStatus& replica : cluster_.status(id).replicas) {
-        if (replica.counters.contains("intents")) return fail(Code::invalid, "an earlier release has got an intent");
+        if (!has_feature(node->protocol(), wire::Feature::two_phase) && replica.counters.contains("intents"))
+          return fail(Code::invalid, "an earlier release has got an intent");
       }
       node->crash(sim::SimDisk::Crash::kill);
       run_.node_down(id);

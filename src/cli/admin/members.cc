@@ -20,6 +20,7 @@
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/local/supervise.h"
+#include "topology/owners.h"
 #include "topology/regions.h"
 
 namespace rift::cli {
@@ -268,6 +269,18 @@ Exit recover_damaged(const Context& context, const MembersOptions& options, cons
   return show_recovered(context, options, *catalog, at_risk);
 }
 
+std::string advice_for_missing_replicas(const topology::Catalog& map, const std::vector<NodeId>& lost) {
+  std::vector<NodeId> left = topology::active_members(map);
+  std::erase_if(left, [&](NodeId node) { return holds(lost, node); });
+  std::string text;
+  for (const auto& [name, keyspace] : map.keyspaces) {
+    if (keyspace.mode == Mode::cp && keyspace.id != topology::system_keyspace && keyspace.copies > left.size())
+      text += fmt::format("{} keeps its replication factor {}: add nodes, then run `rift keyspace rebalance`\n", name,
+                          keyspace.copies);
+  }
+  return text;
+}
+
 // Always explains the consequences first. Acts only with --accept-loss.
 Exit recover(const Context& context, const MembersOptions& options) {
   const auto members = members_of(options);
@@ -278,7 +291,7 @@ Exit recover(const Context& context, const MembersOptions& options) {
   if (!plan) return show_error(context.format, plan.error(), hint_of(options));
   std::string text;
   for (const std::string& line : plan->consequences) text += line + "\n";
-  say(stderr, text);
+  say(stderr, text + advice_for_missing_replicas(survey->catalog, plan->loss.lost));
   const auto at_risk = warn_of_tears(*survey, [&](const admin::Group& group) {
     return plan->loss.survivors.contains(group.partition) || group.replicas.empty();
   });

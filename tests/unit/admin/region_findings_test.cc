@@ -53,7 +53,7 @@ TEST(RegionFindings, GoByTheDefaultLevels) {
   EXPECT_THAT(region_warnings(cluster),
               HasSubstr("losing us would stop reads and writes of bank | add a node in a third"));
   cluster.keyspace().read = cluster.keyspace().write = Level::local_majority;
-  EXPECT_EQ(region_warnings(cluster), "");
+  EXPECT_THAT(region_warnings(cluster), testing::AllOf(HasSubstr("two replicas in eu"), Not(HasSubstr("losing"))));
   cluster.keyspace().write = Level::each_majority;
   EXPECT_THAT(region_warnings(cluster), HasSubstr("losing eu or us would stop writes of bank | a default level"));
   cluster.kill(n5);

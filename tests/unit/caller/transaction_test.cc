@@ -35,8 +35,10 @@ TEST(CallerTxn, IsSentAgainOnlyOnceItsNodeIsInDoubt) {
   for (int i = 0; i < 10; ++i) w.pass(milliseconds(500));
   EXPECT_TRUE(w.silent());
   w.caller.doubt(first.node, w.now);
-  w.wait();
-  EXPECT_NE(w.sent().node, first.node);
+  std::vector<Send> again;
+  for (int i = 0; i < 100 && again.empty(); ++i, again = w.caller.take_sends()) w.pass(milliseconds(10));
+  ASSERT_EQ(again.size(), 1U);
+  EXPECT_NE(again.front().node, first.node);
 }
 
 // The locked write opens the dedup window, or keeps its floor until it is full.

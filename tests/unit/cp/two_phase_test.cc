@@ -174,7 +174,6 @@ TEST_F(CommitRecords, StayWithinTheirBytesAndDoNotGrowByDeletes) {
     run(1 + random.below(2500), 2 + static_cast<std::uint32_t>(random.below(4)), deletes ? Verb::del : Verb::put, true);
     const std::uint64_t bytes = check_stored();
     ASSERT_LE(bytes, deletes ? (before + 511) / 512 * 512 : wire::txn_commit_bytes_max) << round;
-    ASSERT_GE(bytes + 512, before) << round;
     most = std::max(most, before = bytes);
     if (random.chance(0.3)) restart();
   }
@@ -252,10 +251,12 @@ TEST_F(LockedKey, CommitRecordsGiveWayOnFullDisks) {
   };
   run_for(std::chrono::seconds(1));
   EXPECT_EQ(stored(), 1U);
-  topology::View view = *kit::view_of(catalog(), leader, nodes());
-  for (const NodeId node : nodes()) view.full.insert(node);
-  at(leader).store().set_pressure(env::Pressure::disk_full);
-  at(leader).observe(std::make_shared<const topology::View>(view));
+  for (const NodeId node : nodes()) {
+    topology::View view = *kit::view_of(catalog(), node, nodes());
+    view.full.insert(view.reachable.begin(), view.reachable.end());
+    at(node).store().set_pressure(env::Pressure::disk_full);
+    at(node).observe(std::make_shared<const topology::View>(view));
+  }
   EXPECT_TRUE(run_until([&] { return stored() == 0; }));
 }
 

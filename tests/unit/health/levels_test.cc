@@ -47,7 +47,8 @@ TEST_F(RegionalLevels, ANodeMayNotStopIfItsRegionNeedsIt) {
   EXPECT_TRUE(obstacles_to_stop(cluster.survey(), n2).empty());
   cluster.kill(n1);
   EXPECT_EQ(obstacles_to_stop(cluster.survey(), n2).at(0).why, "us would lose its majority: n1 is unreachable");
-  EXPECT_TRUE(obstacles_to_stop(cluster.survey(), n4).empty());
+  EXPECT_EQ(obstacles_to_stop(cluster.survey(), n4).at(0).why,
+            "a default level needs a majority in eu, which has only 2 replicas");
   cluster.keyspace().read = cluster.keyspace().write = Level::majority;
   EXPECT_TRUE(obstacles_to_stop(cluster.survey(), n2).empty());
 }

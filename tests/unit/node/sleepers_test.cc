@@ -99,6 +99,9 @@ class IdleGroup : public testing::TestWithParam<std::tuple<bool, int>>, public N
       EXPECT_EQ(call(kit::with_level(kit::get("key"), Level::majority), n).value.view(), value);
       pass(random.between(Duration(1100ms), Duration(2s)));
     }
+    // A group wakes briefly when a replica renews its proof of freshness.
+    const auto is_asleep = [&](std::uint32_t n) { return counter("sleeping_replicas", n) == 2; };
+    if (sleeps) pass_until([&] { return is_asleep(1) && is_asleep(2) && is_asleep(3); }, 500ms);
     for (std::uint32_t n = 1; n <= 3; ++n) {
       EXPECT_EQ(counter("sleeping_replicas", n), sleeps ? 2U : 0U) << n;
       EXPECT_EQ(replica(n).term, term);

@@ -136,8 +136,8 @@ TEST(AlterKeyspace, ReplacesOwnersThatAreLost) {
   const std::vector<NodeId> lost = first(before, "bank").owners;
   const Catalog left = MUST(accept_loss(before, {.epoch = before.epoch, .lost = lost, .survivors = {}}));
   ASSERT_EQ(first(left, "bank").owners, lost);
-  ASSERT_EQ(left.find("bank")->copies, 2U) << "two members are left";
-  const auto owners = first(with_copies(left, 2), "bank").owners;
+  ASSERT_EQ(left.find("bank")->copies, 3U) << "although two members are left";
+  const auto owners = first(with_copies(left, 3), "bank").owners;
   EXPECT_EQ(std::set<NodeId>(owners.begin(), owners.end()).size(), 2U);
   for (const NodeId owner : owners) EXPECT_TRUE(is_active(left, owner)) << to_string(owner);
 }

@@ -33,7 +33,7 @@ const Partition& system_of(const Catalog& catalog) { return catalog.find("_syste
 
 TEST(EndLosses, RestartsAMoveThatHasFetchedBeforeTheResync) {
   const Catalog before = cluster_with_bank(5);
-  Catalog moving = MUST(accept_loss(before, {.epoch = before.epoch, .lost = nodes({4})}));
+  Catalog moving = MUST(accept_loss(before, {.epoch = before.epoch, .lost = nodes({4}), .survivors = {}}));
   Keyspace& keyspace = moving.keyspaces.at("carts");
   move_to(keyspace, keyspace.partitions[0], nodes({1, 2, 5}));
   EXPECT_EQ(lost_owners_of(keyspace, carts(moving)).size(), 1U);
@@ -94,13 +94,13 @@ TEST(AcceptLoss, AMarkOfAReplacedDiskStandsInAGroupThatGoesOn) {
   EXPECT_TRUE(bank(anew).evicted.empty()) << "another group, which nobody has been in";
 }
 
-TEST(AcceptLoss, LowersTheCopiesWhereThereAreTooFewNodes) {
+TEST(AcceptLoss, KeepsTheReplicationFactorWhereThereAreTooFewNodes) {
   const Catalog before = cluster_with_bank(5);
   const Catalog after =
       MUST(accept_loss(before, {.epoch = before.epoch,
                                 .lost = nodes({1, 2, 4, 5}),
                                 .survivors = {{bank(before).id, NodeId(3)}, {system_partition, NodeId(3)}}}));
-  EXPECT_EQ(after.find("bank")->copies, 1U);
+  EXPECT_EQ(after.find("bank")->copies, 3U);
   EXPECT_EQ(bank(after).owners, nodes({3}));
   EXPECT_EQ(system_of(after).owners, nodes({3}));
   EXPECT_EQ(system_of(after).refounded, 1U);
