@@ -190,7 +190,7 @@ TEST(LabRaft, EntriesThatAreCommittedLateAreNotCalledOverwritten) {
 
 // The first put times out at the paused leader, which appends it after the heal.
 TEST(LabRaft, ALaterWriteOfTheSameValueDoesNotAcknowledgeAnOverwrittenEntry) {
-  RaftTab tab(json::parse(R"({"seed": 5, "nodes": 3, "at": 13068968, "actions": [
+  RaftTab tab(json::parse(R"({"seed": 13, "nodes": 3, "at": 13068968, "actions": [
       {"at": 600000, "strike": {"action": "delay", "by": "300ms", "where": "leader / rest"}},
       {"at": 2600004, "strike": {"action": "pause", "where": "n2"}},
       {"at": 2900007,

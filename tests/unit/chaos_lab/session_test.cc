@@ -153,6 +153,7 @@ TEST(LabSession, StepsThroughAnElectionVoteByVote) {
 
 TEST(LabSession, FollowsAWriteAndItsHint) {
   Tab tab;
+  tab.go("open", {{"link", {{"seed", 3}}}});  // with some seeds, anti-entropy overtakes the hint
   tab.strike("cut", "n5 / rest");
   tab.pass(3000);
   tab.call("follow", {{"node", "n2"}});
