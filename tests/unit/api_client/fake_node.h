@@ -18,6 +18,7 @@
 #include "base/task.h"
 #include "client/admin.h"
 #include "client/client.h"
+#include "tests/kit/reserved_port.h"
 
 namespace rift {
 
@@ -377,13 +378,14 @@ class FakeCluster {
 
   void start(std::uint32_t n, std::uint16_t port, std::size_t answer_bytes = answer_bytes_max) {
     Node& node = *nodes_[n - 1];
-    node.api = MUST(api::Api::create({.listen = "127.0.0.1:" + std::to_string(port),
-                                      .client_address = {},
-                                      .peer_address = "peer:1",
-                                      .front = &node.front,
-                                      .post_admin = node.admin.post(),
-                                      .log = log_.get(),
-                                      .replies = std::make_shared<ReplyBudget>(answer_bytes)}));
+    node.api =
+        MUST(api::Api::create({.listen = "127.0.0.1:" + std::to_string(port != 0 ? port : node.reserved.number()),
+                               .client_address = {},
+                               .peer_address = "peer:1",
+                               .front = &node.front,
+                               .post_admin = node.admin.post(),
+                               .log = log_.get(),
+                               .replies = std::make_shared<ReplyBudget>(answer_bytes)}));
   }
   void stop(std::uint32_t n) { nodes_[n - 1]->api.reset(); }
   MapFront& front(std::uint32_t n = 1) { return nodes_[n - 1]->front; }
@@ -400,6 +402,7 @@ class FakeCluster {
  private:
   struct Node {
     explicit Node(NodeId id) : front(id), admin(id) {}
+    kit::ReservedPort reserved;
     MapFront front;
     MapAdmin admin;
     std::unique_ptr<api::Api> api;
