@@ -275,6 +275,16 @@ TEST_F(CompatCluster, AFolderWithOpenTransactionsEndsThemAsDecided) {
   EXPECT_EQ(counts, (std::map<std::string, int>{{"-1", 26}, {"0", 40}, {"1", 26}}));
 }
 
+// Three transactions wrote to all eight partitions of bank. Then a fourth replica of carts was
+// given up, and the others resynced.
+TEST_F(CompatCluster, AFolderWithShortCommitRecordsAndAnEndedLossOpensWhole) {
+  open(baseline_path("cluster.tar.xz", "aff4edf"));
+  EXPECT_EQ(run({"members", "torn"}).out, "bank: found 0 torn and 3 whole transactions across partitions\n");
+  EXPECT_EQ(run({"get", "--ks", "bank", "k24"}).out, "3\n");
+  ASSERT_EQ(run({"cluster", "kill", "n3"}).exit, 0);
+  EXPECT_EQ(run({"get", "--ks", "carts", "k", "-c", "majority"}).out, "v\n");
+}
+
 // The history was compacted after `row` was written. Then `both` got two values, and a third key
 // was written and deleted.
 TEST_F(CompatCluster, AFolderWithLargeValuesHasTheirRowsAndHistory) {
