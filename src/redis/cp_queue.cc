@@ -69,7 +69,8 @@ CpQueue::CpQueue(Options options, Shared& shared)
 
 void CpQueue::add(Job job) {
   job.hold.keeps_losing = contests_.has_contested_key(job, store_.now().steady);
-  if (!job.hold.keeps_losing) contests_.note_other_job(store_.now().steady);
+  const bool is_alone = waiting_.empty() && open_.empty();
+  if (!job.hold.keeps_losing && !is_alone) contests_.note_other_job(store_.now().steady);
   waiting_.push_back(std::move(job));
 }
 
@@ -290,7 +291,7 @@ bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
   }
   for (Job& job : group.jobs) {
     job.hold.keeps_losing = contests_.has_contested_key(job, now);
-    if (job.hold.keeps_losing && contests_.had_other_job_since(job.deadline - command_budget))
+    if (job.hold.keeps_losing && contests_.had_other_job_since(now - command_budget))
       holds_.pause(job, pause, refusal.text);
   }
   if (std::ranges::none_of(group.jobs, [](const Job& job) { return job.hold.keeps_losing; })) return false;

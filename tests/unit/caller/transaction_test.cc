@@ -34,9 +34,11 @@ TEST(CallerTxn, IsSentAgainOnlyOnceItsNodeIsInDoubt) {
   const Send first = w.sent();
   for (int i = 0; i < 10; ++i) w.pass(milliseconds(500));
   EXPECT_TRUE(w.silent());
-  w.caller.doubt(first.node, w.now);
   std::vector<Send> again;
-  for (int i = 0; i < 100 && again.empty(); ++i, again = w.caller.take_sends()) w.pass(milliseconds(10));
+  for (int i = 0; i < 100 && again.empty(); ++i, again = w.caller.take_sends()) {
+    w.caller.doubt(first.node, w.now);  // the client repeats this while the node is silent
+    w.pass(milliseconds(10));
+  }
   ASSERT_EQ(again.size(), 1U);
   EXPECT_NE(again.front().node, first.node);
 }

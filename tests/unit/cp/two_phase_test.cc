@@ -171,7 +171,8 @@ TEST_F(CommitRecords, StayWithinTheirBytesAndDoNotGrowByDeletes) {
   std::uint64_t before = 0, most = 0;
   for (int round = 0; round < 24; ++round) {
     const bool deletes = round % 3 == 0;
-    run(1 + random.below(2500), 2 + static_cast<std::uint32_t>(random.below(4)), deletes ? Verb::del : Verb::put, true);
+    run(1 + random.below(2500), random.chance(0.6) ? 4 : 2 + static_cast<std::uint32_t>(random.below(4)),
+        deletes ? Verb::del : Verb::put, true);
     const std::uint64_t bytes = check_stored();
     ASSERT_LE(bytes, deletes ? (before + 511) / 512 * 512 : wire::txn_commit_bytes_max) << round;
     most = std::max(most, before = bytes);
