@@ -414,6 +414,7 @@ void dump(AdminCalls& calls, const v1::DumpRequest& request, TypedCall<v1::DumpR
                           .cursor = request.cursor(),
                           .knows_rows = request.knows_rows(),
                           .knows_transactions = request.knows_transactions(),
+                          .knows_bounded_commits = request.knows_bounded_commits(),
                           .action = static_cast<DumpAction>(request.action()),
                           .holder = request.holder(),
                           .pause = std::chrono::milliseconds(request.pause_ms())};

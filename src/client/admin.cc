@@ -264,6 +264,7 @@ Result<DumpPage> AdminClient::dump(const DumpRequest& asked) {
   request.set_dump(asked.dump);
   request.set_knows_rows(asked.knows_rows);
   request.set_knows_transactions(asked.knows_transactions);
+  request.set_knows_bounded_commits(asked.knows_bounded_commits);
   request.set_action(static_cast<v1::DumpRequest::Action>(asked.action));
   request.set_holder(asked.holder);
   request.set_pause_ms(static_cast<std::uint32_t>(asked.pause / std::chrono::milliseconds(1)));

@@ -28,8 +28,9 @@ struct DumpRequest {
   // From the page before. 0: begin a dump of the present state.
   std::uint64_t dump = 0;
   std::string cursor{};
-  bool knows_rows = true;          // false: the client would silently drop Item::rows
-  bool knows_transactions = true;  // false: the client could save half of one
+  bool knows_rows = true;             // false: the client would silently drop Item::rows
+  bool knows_transactions = true;     // false: the client could save half of one
+  bool knows_bounded_commits = true;  // false: the client expects every commit record, whole
   DumpAction action = DumpAction::read;
   std::uint64_t holder = 0;  // names one backup; its dumps count as one against the limits
   Duration pause{};          // replaces the holder's last pause

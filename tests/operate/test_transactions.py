@@ -85,6 +85,13 @@ def test_a_backup_under_load_has_whole_transactions(tmp_path: Path) -> None:
                 dump(cluster, 1, partition)
         with pytest.raises(grpc.RpcError, match="does not know that action"):
             dump(cluster, 1, 2, action=260)
+        # Records that name every writer are as those of an earlier release.
+        dump(cluster, 1, 2, action=1, knows_transactions=True)
+        rift("txn --ks bank " + " ".join(f"'then put wide{number} 1'" for number in range(40)))
+        with pytest.raises(grpc.RpcError, match="misread the partition's commit records; upgrade this client"):
+            for partition in range(2, 14):
+                dump(cluster, 1, partition, action=1, knows_transactions=True)
+        assert not any(keyspace["unchecked"] for keyspace in rift.json("members torn")["transactions"])
 
 
 def test_a_recovery_names_the_transaction_that_it_tears(tmp_path: Path) -> None:

@@ -83,9 +83,10 @@ void Audit::send(NodeId through, caller::Operation operation, const std::functio
   });
 }
 
-Response Audit::ask(NodeId through, caller::Operation operation) {
-  std::optional<Response> answer;
-  send(through, std::move(operation), [&](const Response& response) { answer = response; });
+caller::Completion Audit::complete(NodeId through, caller::Operation operation) {
+  std::optional<caller::Completion> answer;
+  ++run_.result.operations;
+  client_of(through, Duty::may).submit(std::move(operation), [&](caller::Completion end) { answer = std::move(end); });
   ASSERT(cluster_.wait([&] { return answer.has_value(); }, 2 * limits::request_budget_default));
   return std::move(*answer);
 }

@@ -28,8 +28,9 @@ class Audit {
   void excuse(NodeId id) { excused_.insert(id); }
   void excuse_all() { excused_.insert(NodeId()); }
   void check_service_kept(const Service& before, const Service& after);
-  // Runs the world until the response has arrived.
-  Response ask(NodeId through, caller::Operation operation);
+  // These two run the world until the response has arrived.
+  caller::Completion complete(NodeId through, caller::Operation operation);
+  Response ask(NodeId through, caller::Operation operation) { return complete(through, std::move(operation)).response; }
   // Sends it without waiting.
   void send(NodeId through, caller::Operation operation, const std::function<void(const Response&)>& done);
   const Bytes& key_in(const topology::Keyspace& keyspace, PartitionId partition, const std::string& stem);

@@ -13,7 +13,6 @@ namespace rift::chaos::storm {
 namespace {
 
 constexpr Duration purge_limit = std::chrono::seconds(30);
-constexpr std::size_t commit_record_bytes_max = 400;
 
 std::string find_scar_in(const health::Survey& now, const health::Group& group) {
   const topology::Keyspace& keyspace = *now.catalog.find(group.keyspace);
@@ -73,8 +72,7 @@ std::string find_leftover(sim::Cluster& cluster, const topology::Keyspace& keysp
     const std::size_t records = bytes_of(wire::cp_txn_commit_range(partition, generation));
     const std::size_t rest = bytes_of(wire::cp_record_range(partition, generation)) - records -
                              bytes_of(wire::cp_dedup_range(partition, generation));
-    if (rest > empty_replica_bytes_max || records > commit_record_bytes_max * counter(replica, "txn_commits"))
-      return fmt::format("keeps {} bytes in {}, and {} of commit records", rest, replica.name, records);
+    if (rest > empty_replica_bytes_max) return fmt::format("keeps {} bytes in {}", rest, replica.name);
   }
   return {};
 }
@@ -94,6 +92,14 @@ std::string find_scar(const health::Survey& first, const health::Survey& now) {
     if (const std::string scar = find_scar_in(now, group); !scar.empty()) return group.name + " " + scar;
   }
   return {};
+}
+
+std::size_t commit_record_bytes(env::Reader& disk, PartitionId partition) {
+  const env::Range range = wire::cp_txn_commit_range(partition, MUST(cp::find_space(partition, disk)).generation);
+  const auto rows = MUST(disk.scan(env::Table::state_cp, range, SIZE_MAX, SIZE_MAX));
+  std::size_t bytes = 0;
+  for (const env::KeyValue& row : rows) bytes += row.value.size();
+  return bytes;
 }
 
 Result<void> delete_everything(sim::Cluster& cluster, Audit& audit, const topology::Catalog& map) {

@@ -9,6 +9,8 @@ namespace rift::chaos::storm {
 // there is none.
 std::string find_scar(const health::Survey& first, const health::Survey& now);
 
+std::size_t commit_record_bytes(env::Reader& disk, PartitionId partition);  // without their keys
+
 // Deletes all keys, and waits for the purge. Then a replica may keep empty_replica_bytes_max,
 // beside its commit records and its memory of recent requests. Runs the world.
 constexpr std::size_t empty_replica_bytes_max = 1024;

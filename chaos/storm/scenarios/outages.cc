@@ -6,6 +6,7 @@
 
 #include "chaos/storm/availability/procedures.h"
 #include "chaos/storm/availability/scars.h"
+#include "chaos/storm/availability/transaction_costs.h"
 
 namespace rift::chaos::storm {
 namespace {
@@ -72,6 +73,7 @@ class OutageRun {
         played = play_round();
       audit_.stop_load();
       if (played && run_.result.passed()) played = demand_no_scars();
+      if (played && run_.result.passed()) played = check_costs();
       if (!played) run_.result.failures.push_back(played.error().detail);
     };
     run_.play({.actors = {actor_of(audit_), actor_of(procedures_)}, .run_until = play_rounds, .judge = [] {}});
@@ -120,6 +122,13 @@ class OutageRun {
     if (!scar.empty())
       return fail(Code::invalid, "with all its nodes back, the cluster differs from a new one: " + scar);
     return delete_everything(cluster_, audit_, situation_.map());
+  }
+
+  // Its result hardly depends on the faults before, so few seeds pay for it.
+  Result<void> check_costs() {
+    if (run_.options.seed % 10 != 4) return {};
+    const bool fills_records = run_.options.seed % 200 == 24;
+    return check_transaction_costs(cluster_, audit_, situation_.running_members().front(), fills_records);
   }
 
   Run& run_;

@@ -17,7 +17,8 @@ CLI::App& add_data_command(CLI::App& app, const CommandHelp& help, DataOptions& 
 CLI::Option* add_level_option(CLI::App& command, std::string& level) {
   return command.add_option("-c,--level", level,
                             "Consistency level: one, majority (or quorum) or all (default: the keyspace's). ap "
-                            "keyspaces also have local_majority (or local_quorum) and each_majority (or each_quorum)");
+                            "keyspaces also have local_majority (or local_quorum), each_majority (or each_quorum) "
+                            "and, for writes, any");
 }
 
 void add_staleness_option(CLI::App& command, DataOptions& options) {

@@ -55,8 +55,21 @@ Result<Bytes> next_part(const Bytes& head, const StateView& view, env::Reader& s
   return Bytes(std::move(encoded));
 }
 
-Result<std::optional<DumpRecord>> dump_transaction(const Bytes& stored) {
+// A client of an earlier release takes a dropped record for corruption, and a shortened one for a
+// transaction with fewer partitions.
+Result<void> check_knows_bounded_commits(const DumpRequest& request) {
+  if (request.knows_bounded_commits) return {};
+  return fail(Code::unsupported, "this client would misread the partition's commit records; upgrade this client");
+}
+
+bool has_dropped_records_early(const DumpPosition& position) {
+  return position.txn_records_dropped > 0 &&
+         position.txn_commits - position.txn_records_dropped < wire::txn_commits_kept;
+}
+
+Result<std::optional<DumpRecord>> dump_transaction(const DumpRequest& request, const Bytes& stored) {
   wire::TxnRecord txn = TRY(wire::decode_txn_record(stored));
+  if (txn.writers > 0) TRY(check_knows_bounded_commits(request));
   txn.part = {};
   return DumpRecord{.state = wire::encode(txn)};
 }
@@ -163,6 +176,7 @@ Result<DumpPage> Dumps::serve(const topology::Keyspace& keyspace, const DumpRequ
 
 Result<void> Dumps::read(const topology::Keyspace& keyspace, const DumpRequest& request, Dump& dump, DumpPage& page) {
   const bool reads_keys = request.action == DumpAction::read;
+  if (!reads_keys && has_dropped_records_early(dump.view.position)) TRY(check_knows_bounded_commits(request));
   env::Range rest = reads_keys ? dump.view.range : dump.view.txn_range;
   DumpCursor cursor = to_dump_cursor(request.cursor);
   rest.first = std::clamp(cursor.key, rest.first, rest.last);
@@ -170,7 +184,7 @@ Result<void> Dumps::read(const topology::Keyspace& keyspace, const DumpRequest& 
                                          cursor.row > 0 ? 1 : limits::scan_page_keys_max, limits::scan_page_bytes_max));
   std::size_t part_bytes = 0;
   for (const env::KeyValue& pair : stored) {
-    auto record = TRY(reads_keys ? dump_record(keyspace, dump.view, pair) : dump_transaction(pair.value));
+    auto record = TRY(reads_keys ? dump_record(keyspace, dump.view, pair) : dump_transaction(request, pair.value));
     if (record && !record->item.rows.empty()) {
       if (!request.knows_rows)
         return fail(Code::unsupported, "the keyspace holds large Redis collections; upgrade this client to read them");

@@ -43,6 +43,15 @@ TEST(MapSource, AsksTheEndpointsAndTheMembersInTurn) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(pinned.next(&own).address, "z:1");
 }
 
+TEST(MapSource, TakesOnlyAddressesFromAnExpelledNode) {
+  MapSource source({"x:1"}, "");
+  EXPECT_FALSE(source.check_expelled(map_of(1)));
+  std::set<std::string> asked;
+  for (int i = 0; i < 3; ++i) asked.insert(source.next(nullptr).address);
+  EXPECT_TRUE(asked.contains(map_of(1).member(NodeId(2))->client_address));
+  EXPECT_TRUE(MapSource({}, "x:1").check_expelled(map_of(1)));
+}
+
 TEST(MapSource, WaitsLongerWhenNoAddressHasAnswered) {
   Asking w;
   const Duration first = w.source.next(nullptr).deadline;

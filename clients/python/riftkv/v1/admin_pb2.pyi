@@ -283,7 +283,7 @@ class DumpRecord(_message.Message):
     def __init__(self, item: _Optional[_Union[_kv_pb2.Item, _Mapping]] = ..., expiry_ms: _Optional[int] = ..., state: _Optional[bytes] = ..., rows: _Optional[bytes] = ...) -> None: ...
 
 class DumpRequest(_message.Message):
-    __slots__ = ["action", "cursor", "dump", "holder", "keyspace", "knows_rows", "knows_transactions", "partition", "pause_ms"]
+    __slots__ = ["action", "cursor", "dump", "holder", "keyspace", "knows_bounded_commits", "knows_rows", "knows_transactions", "partition", "pause_ms"]
     class Action(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     ACTION_FIELD_NUMBER: _ClassVar[int]
@@ -298,6 +298,7 @@ class DumpRequest(_message.Message):
     DUMP_FIELD_NUMBER: _ClassVar[int]
     HOLDER_FIELD_NUMBER: _ClassVar[int]
     KEYSPACE_FIELD_NUMBER: _ClassVar[int]
+    KNOWS_BOUNDED_COMMITS_FIELD_NUMBER: _ClassVar[int]
     KNOWS_ROWS_FIELD_NUMBER: _ClassVar[int]
     KNOWS_TRANSACTIONS_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
@@ -307,11 +308,12 @@ class DumpRequest(_message.Message):
     dump: int
     holder: int
     keyspace: str
+    knows_bounded_commits: bool
     knows_rows: bool
     knows_transactions: bool
     partition: int
     pause_ms: int
-    def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ..., knows_rows: bool = ..., knows_transactions: bool = ..., action: _Optional[_Union[DumpRequest.Action, str]] = ..., holder: _Optional[int] = ..., pause_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, keyspace: _Optional[str] = ..., partition: _Optional[int] = ..., dump: _Optional[int] = ..., cursor: _Optional[bytes] = ..., knows_rows: bool = ..., knows_transactions: bool = ..., action: _Optional[_Union[DumpRequest.Action, str]] = ..., holder: _Optional[int] = ..., pause_ms: _Optional[int] = ..., knows_bounded_commits: bool = ...) -> None: ...
 
 class DumpResponse(_message.Message):
     __slots__ = ["dump", "next", "placement", "position", "records", "revision"]
