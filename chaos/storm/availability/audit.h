@@ -58,6 +58,7 @@ class Audit {
   Observed observe_defaults(NodeId id, const topology::Keyspace& keyspace) const;
   Observed observe_anywhere(const topology::Keyspace& keyspace, Level level, const std::vector<NodeId>& nodes) const;
   Service check_readiness();
+  bool may_read_from_hanging_disks(const topology::Keyspace& keyspace) const;
   void check_status(const health::Survey& survey);
   void check_doctor(const health::Survey& survey, bool is_quorum_lost);
   void fail(const std::string& what) { run_.result.failures.push_back(when_ + ": " + what); }

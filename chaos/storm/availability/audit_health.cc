@@ -82,6 +82,13 @@ Audit::Service Audit::check_readiness() {
   return service;
 }
 
+// After a loss, reads need more replicas than writes. One whose disk hangs may still answer a read,
+// but status rightly does not count on that.
+bool Audit::may_read_from_hanging_disks(const topology::Keyspace& keyspace) const {
+  const auto has_loss = [&](const topology::Partition& it) { return !situation_.replicas(keyspace, it).lost.empty(); };
+  return !situation_.faults(situation_.map()).hanging.empty() && std::ranges::any_of(keyspace.partitions, has_loss);
+}
+
 void Audit::check_status(const health::Survey& survey) {
   const topology::Catalog& map = survey.catalog;
   const std::vector<NodeId> members = situation_.running_members();
@@ -91,6 +98,7 @@ void Audit::check_status(const health::Survey& survey) {
     const auto compare = [&, &keyspace = keyspace](Observed is_served, std::ptrdiff_t margin,
                                                    const std::string& level) {
       if (!is_served || situation_.is_partial() || *is_served == (margin >= 0)) return;
+      if (*is_served && may_read_from_hanging_disks(keyspace)) return;
       fail(fmt::format("{} {} {}, but status says: {}", keyspace.name, *is_served ? "serves" : "fails at", level,
                        what_can_fail(survey, keyspace)));
     };

@@ -100,6 +100,18 @@ class Judge {
     return ask_.level == Level::one && ask_.access != Access::read ? Level::majority : ask_.level;
   }
 
+  // Raft is sure to elect a leader only among `needed` voters that all hear each other. If one voter
+  // alone joins the others, its log may be too short to get their votes.
+  bool can_elect(Nodes left, Nodes chosen, std::size_t needed) const {
+    if (chosen.size() >= needed || left.empty()) return chosen.size() >= needed;
+    const NodeId next = left.back();
+    left.pop_back();
+    if (can_elect(left, chosen, needed)) return true;
+    chosen.push_back(next);
+    const auto hears = [&](NodeId other) { return are_linked(faults_, next, other); };
+    return std::ranges::all_of(chosen, hears) && can_elect(left, chosen, needed);
+  }
+
   // cp. Any voter that hears a majority may lead, and the request must reach it.
   bool is_led(const Nodes& voters) const {
     const auto counts_for = [&](NodeId leader) -> Counts {
@@ -112,9 +124,9 @@ class Judge {
     std::erase_if(leaders, [&](NodeId leader) {
       return !meets(Level::majority, voters, [&](NodeId voter) { return are_linked(faults_, leader, voter); }, {});
     });
-    return !leaders.empty() && std::ranges::all_of(leaders, [&](NodeId leader) {
-      return are_linked(faults_, ask_.through, leader) && meets(cp_level(), voters, counts_for(leader), {});
-    });
+    return can_elect(voters, {}, voters.size() / 2 + 1) && std::ranges::all_of(leaders, [&](NodeId leader) {
+             return are_linked(faults_, ask_.through, leader) && meets(cp_level(), voters, counts_for(leader), {});
+           });
   }
 
   const Faults& faults_;

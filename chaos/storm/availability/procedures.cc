@@ -125,7 +125,7 @@ Result<void> Procedures::restart_in_turn() {
   return {};
 }
 
-// The geography has spare node ids in each region.
+// The geography gives every node id a region.
 Result<void> Procedures::add(const std::string& region) {
   NodeId id(1);
   while (cluster_.nodes().contains(id) || cluster_.network().geography().region_of(id) != region)
@@ -196,9 +196,10 @@ Result<void> Procedures::recover() {
 
 Result<void> Procedures::label_regions() {
   const std::vector<NodeId> all = situation_.running_members();
-  for (const fault::Region& region : cluster_.network().geography().regions) {
-    std::vector<NodeId> nodes = region.nodes;
-    std::erase_if(nodes, [&](NodeId id) { return !holds(all, id); });
+  const fault::Geography& geography = cluster_.network().geography();
+  for (const fault::Region& region : geography.regions) {
+    std::vector<NodeId> nodes = all;
+    std::erase_if(nodes, [&](NodeId id) { return geography.region_of(id) != region.name; });
     TRY(admin::label_members(members(), nodes, region.name));
   }
   return {};

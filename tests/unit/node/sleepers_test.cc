@@ -212,9 +212,9 @@ TEST_P(IdleGroup, ReturnsToItsPreferredLeaderOnTime) {
   kill(1);
   pass(2s);
   MUST(start(1));
-  pass(calm - 2500ms);
+  pass(calm - 5s);  // between two proofs of freshness, for which the group wakes
   for (const std::uint32_t n : {2U, 3U}) EXPECT_EQ(counter("sleeping_replicas", n), sleeps ? 2U : 0U);
-  pass(500ms);
+  pass(3s);
   EXPECT_LE(time_until([&] { return replica(1).leader == n1; }), 3s);
 }
 
