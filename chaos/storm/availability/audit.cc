@@ -177,7 +177,8 @@ void Audit::add_probes(NodeId id, const topology::Catalog& map, const topology::
   for (const auto& [node, known] : maps_) {
     for (const auto& [other, member] : map.members) {
       const topology::Member* seen = known.member(other);
-      if (seen == nullptr || seen->disk != member.disk) faults.cuts.emplace(node, other);
+      const topology::Member* own = maps_.contains(other) ? maps_.at(other).member(other) : nullptr;
+      if (seen == nullptr || seen->disk != (own != nullptr ? own : &member)->disk) faults.cuts.emplace(node, other);
     }
   }
   const auto add = [&](const RequestKind& kind, Level level, const std::vector<PartitionId>& partitions,

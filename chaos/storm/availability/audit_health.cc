@@ -82,10 +82,13 @@ Audit::Service Audit::check_readiness() {
   return service;
 }
 
-// After a loss, reads need more replicas than writes. One whose disk hangs may still answer a read,
-// but status rightly does not count on that.
+// Lost and refilling replicas hinder only reads. A replica whose disk hangs may still answer a read
+// in their place, but status rightly does not count on that.
 bool Audit::may_read_from_hanging_disks(const topology::Keyspace& keyspace) const {
-  const auto has_loss = [&](const topology::Partition& it) { return !situation_.replicas(keyspace, it).lost.empty(); };
+  const auto has_loss = [&](const topology::Partition& it) {
+    const model::Replicas replicas = situation_.replicas(keyspace, it);
+    return keyspace.mode == Mode::ap && !(replicas.lost.empty() && replicas.refilling.empty());
+  };
   return !situation_.faults(situation_.map()).hanging.empty() && std::ranges::any_of(keyspace.partitions, has_loss);
 }
 

@@ -22,15 +22,14 @@ constexpr Duration relief_interval = std::chrono::seconds(10);
 void Leadership::relieve_pressure(Round& round) {
   const Time now = round.context.now;
   if (round.turn.pressure() == env::Pressure::none || !core_.raft.is_leader() || core_.raft.is_transferring() ||
-      now < next_relief_) {
+      rests(now)) {
     pressed_.reset();
     return;
   }
   if (!pressed_) pressed_ = PressedEntry{.index = core_.raft.last_index(), .found = now};
   if (!have_all_voters(pressed_->index) && now - pressed_->found < core_.options.raft.election_timeout_min) return;
-  if (!transfer(raft::Reason::store_pressure, round, pressed_->index)) return;
+  if (!relieve(raft::Reason::store_pressure, round, pressed_->index)) return;
   MARK(round.turn.recorder(), "cp.pressure_relieved");
-  next_relief_ = now + relief_interval;
 }
 
 // A leader's heartbeats do not wait for its disk. So with a disk that hangs it would lead for
@@ -47,8 +46,23 @@ void Leadership::relieve_stalled_disk(Round& round) {
   followed_.committed = std::min(followed_.committed, now);
   const Duration others_needed = std::min(followed_.committed - followed_.appended, raft::disk_time_max);
   const Duration patience = std::max(core_.options.raft.election_timeout_min, 2 * others_needed);
-  if (now - followed_.committed < patience || now < next_relief_ || core_.raft.is_transferring()) return;
-  if (transfer(raft::Reason::disk_stalled, round)) next_relief_ = now + relief_interval;
+  if (now - followed_.committed < patience || rests(now) || core_.raft.is_transferring()) return;
+  relieve(raft::Reason::disk_stalled, round);
+}
+
+bool Leadership::relieve(raft::Reason why, Round& round, LogIndex enough) {
+  const Time now = round.context.now;
+  const auto to = best_successor(now, enough);
+  if (!transfer(why, round, enough)) return false;
+  relief_ = {.term = core_.raft.term(), .to = to.value_or(NodeId()), .rest_until = now + relief_interval};
+  return true;
+}
+
+// A transfer to a node that has just died says nothing about the other voters.
+bool Leadership::rests(Time now) const {
+  if (now >= relief_.rest_until) return false;
+  const auto has_died = [&](const auto& peer) { return peer.node == relief_.to && !core_.is_active(peer, now); };
+  return core_.raft.term() != relief_.term || std::ranges::none_of(core_.raft.peers(), has_died);
 }
 
 bool Leadership::have_all_voters(LogIndex index) const {

@@ -40,13 +40,21 @@ class Leadership {
     LogIndex index{};
     Time found{};
   };
+  // The last transfer because of the store or the disk.
+  struct Relief {
+    Term term{};
+    NodeId to{};
+    Time rest_until{};
+  };
+  bool rests(Time now) const;
+  bool relieve(raft::Reason why, Round& round, LogIndex enough = raft::index_max);
   bool have_all_voters(LogIndex index) const;
   std::optional<NodeId> successor_at_home(Time now) const;
   std::optional<NodeId> best_successor(Time now, LogIndex enough) const;
 
   Core& core_;
   bool is_leaving_ = false;
-  Time next_relief_{};
+  Relief relief_;
   FollowedEntry followed_;
   std::optional<PressedEntry> pressed_;  // nothing: no transfer is due
 };

@@ -80,11 +80,13 @@ std::optional<raft::Config> next_change(const GroupState& state, const topology:
   const auto is_ready = [&](NodeId n) { return config.is_voter(n) || is_caught_up(state, n); };
   const bool all_ready = std::all_of(spec.voters.begin(), spec.voters.end(), is_ready);
   // An unwanted voter stays until all of its replacements have caught up. An evicted node goes at
-  // once, because its disk is lost.
-  const auto leaves = [&](NodeId n) { return !holds(spec.voters, n) && (all_ready || holds(spec.gone, n)); };
+  // once, because its disk is lost. A silent one goes for the first replacement: beside it, the new
+  // voter would only enlarge the quorum.
   next.voters = filtered(spec.voters, is_ready);
+  auto joining = std::ranges::count_if(next.voters, [&](NodeId n) { return !config.is_voter(n); });
   for (const NodeId voter : config.voters) {
-    if (!holds(next.voters, voter) && !leaves(voter)) next.voters.push_back(voter);
+    if (holds(spec.voters, voter) || all_ready || holds(spec.gone, voter)) continue;
+    if (is_active(state, voter) || joining-- <= 0) next.voters.push_back(voter);
   }
   next.voters = sorted(std::move(next.voters));
   next.learners = filtered(config.learners, [&](NodeId n) { return !holds(next.voters, n); });

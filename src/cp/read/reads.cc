@@ -183,8 +183,18 @@ void Reads::ask_leader(std::uint64_t call_id, Turn& turn) {
              turn);
 }
 
+// Behind a one-way cut, a follower hears its leader, but no query arrives there. Another node may
+// reach the leader, so the reads must not wait here.
 void Reads::repeat_queries(Round& round) {
-  for (const std::uint64_t call_id : queue_.repeat_queries(core_.raft.leader(), round.context.now)) {
+  const NodeId leader = core_.raft.leader();
+  const auto unanswered = queue_.repeat_queries(leader, round.context.now);
+  const bool is_heard = round.context.now - core_.roles.leader_heard() < 2 * core_.options.raft.heartbeat_interval;
+  if (!unanswered.empty() && is_heard && core_.view && !core_.view->reaches(leader)) {
+    return refuse(queue_.take_queried(), Code::not_leader,
+                  fmt::format("{}, but {} cannot reach it", core_.why_not_leader(), to_string(core_.options.self)),
+                  round.turn);
+  }
+  for (const std::uint64_t call_id : unanswered) {
     ++core_.counters.read_retries;
     MARK(round.turn.recorder(), "cp.read_question_repeated");
     ask_leader(call_id, round.turn);

@@ -10,6 +10,13 @@
 #include "node/node.h"
 
 namespace rift::node {
+namespace {
+
+std::uint32_t recoveries_of_system(const topology::Catalog& map) {
+  return map.partition(topology::system_partition)->refounded;
+}
+
+}  // namespace
 
 void Node::recover(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
   if (!ready_ || !map_.catalog()) return done(fail(Code::not_ready, "this node is not part of a cluster yet"));
@@ -63,7 +70,11 @@ Result<Mode> Node::accept_damage(const topology::AcceptedLoss& loss, Turn& turn)
 void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
   if (auto next = topology::accept_loss(*map_.catalog(), loss); !next) return done(std::move(next));
   const auto survivor = loss.survivors.find(topology::system_partition);
-  if (survivor == loss.survivors.end()) return write_loss(std::move(loss), std::move(done));
+  if (survivor == loss.survivors.end()) {
+    return change_catalog(
+        [loss = std::move(loss)](const topology::Catalog& catalog) { return topology::accept_loss(catalog, loss); },
+        once_heard(std::move(done)));
+  }
   if (survivor->second != options_.self) {
     return done(fail(Code::invalid, fmt::format("the keyspace _system must be recovered on the node whose replica was "
                                                 "chosen for the recovery: send the request to {}",
@@ -75,10 +86,22 @@ void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> d
   });
 }
 
+// Records the loss after `_system` was recovered here. The new group also commits the changes at the
+// end of this node's log, so the map may be newer than the plan. It is too late to refuse then:
+// unless the map names the lost members, they could return and continue the old group.
 void Node::write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
-  change_catalog(
-      [loss = std::move(loss)](const topology::Catalog& catalog) { return topology::accept_loss(catalog, loss); },
-      once_heard(std::move(done)));
+  const auto accept = [loss = std::move(loss),
+                       times = recoveries_of_system(*map_.catalog())](const topology::Catalog& catalog) {
+    topology::AcceptedLoss current = loss;
+    if (recoveries_of_system(catalog) == times) current.epoch = catalog.epoch;
+    return topology::accept_loss(catalog, current);
+  };
+  change_catalog(accept, once_heard([done = std::move(done)](Result<topology::Catalog> changed) {
+                   if (changed) return done(std::move(changed));
+                   done(fail(Code::timeout,
+                             "the keyspace _system was recovered, but the loss may not be recorded yet (" +
+                                 changed.error().detail + "); keep the lost nodes stopped, and repeat the command"));
+                 }));
 }
 
 // Recovers `_system` before the map says so: write_loss() raises Partition::refounded afterwards.

@@ -86,6 +86,8 @@ TEST(NextChange, IsOneStepOfTheWay) {
       {"the swap in one joint step", state({1, 2, 3}, {4}), spec({1, 2, 4}), "1 2 4 /"},
       {"of two newcomers one is ready: nobody goes yet", state({1, 2, 3}, {4, 5}, {{5, 1}}), spec({1, 4, 5}),
        "1 2 3 4 /5"},
+      {"but a silent voter goes for it", state({1, 2, 3}, {4, 5}, {{3, 5, false}, {5, 1}}), spec({1, 4, 5}),
+       "1 2 4 /5"},
       {"one too many goes", state({1, 2, 3}, {}), spec({1, 2}), "1 2 /"},
       {"the leader goes too", state({1, 2, 3}, {}), spec({2, 3}), "2 3 /"},
       {"an unwanted learner goes", state({1, 2, 3}, {4}), spec({1, 2, 3}), "1 2 3 /"},

@@ -48,6 +48,20 @@ TEST(CpWrites, AFullLeaderHandsOverToOneWithRoom) {
   }
 }
 
+TEST(CpWrites, AFullLeaderHandsOverAgainIfItsSuccessorHasJustDied) {
+  for (const bool is_first_dead : {true, false}) {
+    Group group;
+    const NodeId leader = group.elect();
+    group.expect_convergence();
+    group.run_for(50ms);
+    const auto others = group.others(leader);
+    group.crash(is_first_dead ? others.front() : others.back());
+    group.at(leader).store().set_pressure(env::Pressure::disk_full);
+    const NodeId well = is_first_dead ? others.back() : others.front();
+    EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader) == well; }, 2s)) << is_first_dead;
+  }
+}
+
 TEST(CpWrites, WhilePutsAreRefusedTheHistoryGivesUpDeletedLargeValues) {
   Group group;
   const NodeId leader = group.elect();

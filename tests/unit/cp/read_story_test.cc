@@ -250,6 +250,15 @@ std::optional<M> decoded_as(const Bytes& bytes) {
   return found == nullptr ? std::nullopt : std::optional<M>(*found);
 }
 
+TEST(CpReads, AFollowerThatOnlyHearsItsLeaderSendsTheReaderThere) {
+  Group group;
+  const NodeId leader = group.elect();
+  const NodeId follower = group.follower_of(leader);
+  group.cut(follower, leader);
+  group.observe(follower, group.others(leader));
+  EXPECT_EQ(group.must_call(follower, with_budget(get("k"), 1s)).code, Code::not_leader);
+}
+
 TEST(CpReads, AFollowersLostQuestionIsRepeated) {
   Group group;
   const NodeId leader = group.elect();

@@ -200,6 +200,17 @@ TEST_F(Loss, AnInterruptedRecoveryGoesOn) {
   EXPECT_EQ(read("before").value.to_string(), "value of before");
 }
 
+TEST_F(Loss, IsRecordedAlthoughTheSurvivorsLogEndsWithAChangeOfTheMap) {
+  ASSERT_TRUE(world.pass_until([&] { return leader(system) == n1; }));
+  for (const std::uint32_t n : {2U, 3U}) world.cut(1, n);
+  world.node(1).create_keyspace({.name = "late", .mode = Mode::ap}, [](const Result<topology::Catalog>&) {});
+  world.pass(seconds(10));
+  ASSERT_EQ(catalog(1).find("late"), nullptr);
+  const topology::Catalog map = lose_two();
+  EXPECT_NE(map.find("late"), nullptr);
+  EXPECT_EQ(map.member(n2)->state, topology::MemberState::lost);
+}
+
 // Power fails at the moment when the map records the loss. The next start must recover the groups
 // from the same logs.
 TEST_F(Loss, APowerLossRightAfterTheMapLosesNothing) {
