@@ -17,7 +17,7 @@ Time next_multiple(Duration span, Time after) { return Time((after.time_since_ep
 std::optional<Sleep> CpReplica::sleep(Time now) const {
   if (stopped_ || core_.health != Health::good || writes_.waiting() + reads_.waiting() > 0) return std::nullopt;
   if (!txns().open().empty() || leadership_.is_leaving() || meter_.is_due()) return std::nullopt;
-  if (hash_check_.next_wake() != Time::max() || reads_.needs_proof(now)) return std::nullopt;
+  if (hash_check_.next_wake() != Time::max() || reads_.needs_proof(now) || reads_.lacks_proof()) return std::nullopt;
   if (core_.lag.lags() || incoming_.is_receiving() || core_.unreadable.is_found) return std::nullopt;
   const Duration interval = core_.options.raft.heartbeat_interval;
   // On a heartbeat, so that the groups of a node share the round.

@@ -61,13 +61,28 @@ Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vect
   return it;
 }
 
+// Whether one coordinator can use a majority of the present replicas, and one of the next.
+bool are_on_one_side(const Survey& survey, const Group& group, const std::vector<NodeId>& present,
+                     const std::vector<NodeId>& next, bool is_regional) {
+  const auto reaches_majority = [&](NodeId node, const std::vector<NodeId>& replicas) {
+    return replicas.empty() || 2 * count_available(survey, group, replicas, is_regional, node) > std::ssize(replicas);
+  };
+  return std::ranges::any_of(survey.nodes, [&](const auto& node) {
+    return reaches_majority(node.first, present) && reaches_majority(node.first, next);
+  });
+}
+
 // A moving ap partition needs each level on both sets now. A cp group needs its goal only later.
 Tolerance tolerance_of(const Survey& survey, const Group& group) {
   const auto sets = replica_sets(survey, group);
   Tolerance now = tolerance_of(survey, group, sets.front(), unresolved_losses(survey, group));
   if (sets.size() == 1) return now;
   const Tolerance goal = tolerance_of(survey, group, sets.back());
-  if (group.mode == Mode::ap) return std::min(now, goal);
+  if (group.mode == Mode::ap) {
+    now = std::min(now, goal);
+    if (now.spare >= 0 && !are_on_one_side(survey, group, sets.front(), sets.back(), false)) now.spare = -1;
+    return now;
+  }
   now.spare = std::min(now.spare, std::max<std::ptrdiff_t>(goal.spare, 0));
   return now;
 }
@@ -125,9 +140,13 @@ std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, 
   for (const Group& group : survey.groups) {
     if (group.keyspace != keyspace.name) continue;
     Losses lost = unresolved_losses(survey, group);
-    for (const std::vector<NodeId>& replicas : replica_sets(survey, group)) {
+    const auto sets = replica_sets(survey, group);
+    auto present = topology::by_region(survey.catalog, sets.front());
+    for (const std::vector<NodeId>& replicas : sets) {
       for (const auto& [region, nodes] : topology::by_region(survey.catalog, replicas)) {
-        const std::ptrdiff_t spare = tolerance_of(survey, group, nodes, lost, region).spare;
+        std::ptrdiff_t spare = tolerance_of(survey, group, nodes, lost, region).spare;
+        if (spare >= 0 && nodes != present[region] && !are_on_one_side(survey, group, present[region], nodes, true))
+          spare = -1;
         std::ptrdiff_t& least = margins.try_emplace(region, spare).first->second;
         least = std::min(least, spare);
       }

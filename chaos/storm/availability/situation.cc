@@ -185,12 +185,17 @@ model::Replicas Situation::left_unfinished(const topology::Keyspace& keyspace,
     if (keyspace.mode == Mode::ap && !is_whole && gone_.contains(id) && !holds(partition.owners, id))
       left.lost.push_back(topology::has_regions(before_) ? member.region : "");
   }
+  // After a quorum recovery, only the survivor's data counts.
+  const bool is_new_group = partition.refounded > before_.partition(partition.id)->refounded;
+  for (const NodeId id : partition.owners) {
+    if (is_new_group && id != partition.survivor && !(works(id) && model::are_linked(lasting, id, partition.survivor)))
+      left.refilling.try_emplace(id);
+  }
   if (keyspace.mode == Mode::ap || std::ranges::is_permutation(earlier, partition.owners)) return left;
   // A Raft group changes its voters only while the earlier ones have a quorum.
   const auto votes = [&](NodeId id) {
     return now.member(id) != nullptr && works(id) && model::are_linked(lasting, id, partition.owners.front());
   };
-  const bool is_new_group = partition.refounded > before_.partition(partition.id)->refounded;
   if (!is_whole || (!is_new_group && 2 * std::ranges::count_if(earlier, votes) <= std::ssize(earlier)))
     left.others = earlier;
   // A new replica gets its data from their leader.

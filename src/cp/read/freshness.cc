@@ -17,8 +17,8 @@ bool Freshness::wants_probe(Time now) const {
 
 bool Freshness::is_routine_due(LogIndex applied, Time now) const {
   if (last_sent_ == Time::min()) return true;
-  const bool has_proof = open_.empty() && (since_ || !proofs_.empty());
-  return now - last_sent_ >= (has_proof && applied == applied_at_routine_ ? routine_idle : routine_busy);
+  return now - last_sent_ >=
+         (open_.empty() && has_proof() && applied == applied_at_routine_ ? routine_idle : routine_busy);
 }
 
 void Freshness::demand(Duration max_staleness, Time now) {

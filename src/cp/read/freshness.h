@@ -32,6 +32,7 @@ class Freshness {
   static constexpr Duration routine_busy = std::chrono::seconds(1);
   static constexpr Duration routine_idle = std::chrono::seconds(15);
 
+  bool has_proof() const { return since_ || !proofs_.empty(); }
   bool is_routine_due(LogIndex applied, Time now) const;
   void note_routine(LogIndex applied) { applied_at_routine_ = applied; }
   bool wants_probe(Time now) const;  // for a read of level ONE

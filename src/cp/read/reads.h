@@ -42,6 +42,7 @@ class Reads {
   void repeat_queries(Round& round);
   Result<void> keep_fresh(Round& round);  // for reads with max_staleness; due at next_repeat()
   bool needs_proof(Time now) const;       // the next keep_fresh() sends a routine query
+  bool lacks_proof() const { return core_.options.keeps_proof && !freshness_.has_proof(); }
   void state_replaced() { freshness_.forget(); }
 
   void refuse_expired(Turn& turn);

@@ -64,7 +64,7 @@ NodeId Router::server_of(const topology::Partition& partition, Mode mode) const 
 NodeId Router::target_of(const Request& request, Mode mode, const topology::Partition& partition) const {
   const bool needs_leader =
       mode == Mode::cp && (is_write(request.verb) || request.verb == Verb::watch || request.level == Level::all);
-  const bool is_any_apt = mode == Mode::cp || map_.view()->hanging.empty();
+  const bool is_any_apt = map_.view()->hanging.empty() || (mode == Mode::cp && !needs_any_replica(request));
   if (needs_leader || (is_any_apt && !topology::has_regions(*map_.catalog()))) return server_of(partition, mode);
   for (const NodeId owner : nearest_owners(*map_.view(), partition, request.level)) {
     if (owner != options_.self && map_.view()->reaches(owner)) return owner;
