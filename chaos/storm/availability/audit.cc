@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/node_list.h"
 #include "topology/owners.h"
 
 namespace rift::chaos::storm {
@@ -227,6 +228,11 @@ void Audit::add_probe(const topology::Catalog& map, const model::Faults& faults,
                             std::ranges::any_of(map.members, is_new) &&
                             2 * std::ranges::count_if(map.members, is_heard) <= std::ssize(map.members);
   if (awaits_clock || !topology::is_active(map, probe.ask.through)) probe.duty = std::min(probe.duty, Duty::may);
+  // A former cp replica answers reads at ONE until its group has removed it.
+  const topology::Partition* earlier = situation_.before().partition(probe.partitions.front());
+  if (keyspace.mode == Mode::cp && probe.ask.level == Level::one && probe.ask.access == Access::read &&
+      earlier != nullptr && holds(earlier->owners, probe.ask.through))
+    probe.duty = std::max(probe.duty, Duty::may);
   probes_.push_back(std::move(probe));
 }
 

@@ -100,8 +100,8 @@ class Judge {
     return ask_.level == Level::one && ask_.access != Access::read ? Level::majority : ask_.level;
   }
 
-  // Raft is sure to elect a leader only among `needed` voters that all hear each other. If one voter
-  // alone joins the others, its log may be too short to get their votes.
+  // Raft is sure to elect a leader only among `needed` voters that all hear each other. If one
+  // voter alone joins the others, its log may be too short to get their votes.
   bool can_elect(Nodes left, Nodes chosen, std::size_t needed) const {
     if (chosen.size() >= needed || left.empty()) return chosen.size() >= needed;
     const NodeId next = left.back();

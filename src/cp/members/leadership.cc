@@ -28,6 +28,9 @@ void Leadership::relieve_pressure(Round& round) {
   }
   if (!pressed_) pressed_ = PressedEntry{.index = core_.raft.last_index(), .found = now};
   if (!have_all_voters(pressed_->index) && now - pressed_->found < core_.options.raft.election_timeout_min) return;
+  const auto best = best_successor(now, pressed_->index);
+  if (round.turn.pressure() == env::Pressure::disk_full && best && core_.view && core_.view->full.contains(*best))
+    return;  // an election would only interrupt the deletes
   if (!relieve(raft::Reason::store_pressure, round, pressed_->index)) return;
   MARK(round.turn.recorder(), "cp.pressure_relieved");
 }

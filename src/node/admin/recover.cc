@@ -86,22 +86,23 @@ void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> d
   });
 }
 
-// Records the loss after `_system` was recovered here. The new group also commits the changes at the
-// end of this node's log, so the map may be newer than the plan. It is too late to refuse then:
+// Records the loss after `_system` was recovered here. The new group also commits the changes at
+// the end of this node's log, so the map may be newer than the plan. It is too late to refuse then:
 // unless the map names the lost members, they could return and continue the old group.
 void Node::write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
-  const auto accept = [loss = std::move(loss),
-                       times = recoveries_of_system(*map_.catalog())](const topology::Catalog& catalog) {
+  const std::uint32_t times = recoveries_of_system(*map_.catalog());
+  const auto accept = [loss = std::move(loss), times](const topology::Catalog& catalog) {
     topology::AcceptedLoss current = loss;
     if (recoveries_of_system(catalog) == times) current.epoch = catalog.epoch;
     return topology::accept_loss(catalog, current);
   };
-  change_catalog(accept, once_heard([done = std::move(done)](Result<topology::Catalog> changed) {
-                   if (changed) return done(std::move(changed));
-                   done(fail(Code::timeout,
-                             "the keyspace _system was recovered, but the loss may not be recorded yet (" +
-                                 changed.error().detail + "); keep the lost nodes stopped, and repeat the command"));
-                 }));
+  const auto answer = [done = std::move(done)](Result<topology::Catalog> changed) {
+    if (changed) return done(std::move(changed));
+    done(fail(Code::timeout, fmt::format("the keyspace _system was recovered, but the loss may not be recorded yet "
+                                         "({}); keep the lost nodes stopped, and repeat the command",
+                                         changed.error().detail)));
+  };
+  change_catalog(accept, once_heard(answer));
 }
 
 // Recovers `_system` before the map says so: write_loss() raises Partition::refounded afterwards.

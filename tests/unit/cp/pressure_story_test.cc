@@ -48,6 +48,14 @@ TEST(CpWrites, AFullLeaderHandsOverToOneWithRoom) {
   }
 }
 
+TEST(CpWrites, AFullLeaderStaysIfTheOthersAreFullToo) {
+  Group group;
+  const NodeId leader = group.elect();
+  tell_full(group, leader, group.others(leader), group.all());
+  group.at(leader).store().set_pressure(env::Pressure::disk_full);
+  EXPECT_FALSE(group.run_until([&] { return group.with_role(ReplicaRole::leader) != leader; }, 2s));
+}
+
 TEST(CpWrites, AFullLeaderHandsOverAgainIfItsSuccessorHasJustDied) {
   for (const bool is_first_dead : {true, false}) {
     Group group;
