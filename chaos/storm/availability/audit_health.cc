@@ -74,7 +74,8 @@ Audit::Service Audit::check_readiness() {
                (situation_.is_partial() ||
                 (keyspace.mode == Mode::cp && !situation_.replicas(keyspace, it).others.empty()));
       };
-      if (!ready && std::ranges::any_of(keyspace.partitions, may_underrate)) continue;
+      if (!ready && (std::ranges::any_of(keyspace.partitions, may_underrate) || may_read_from_hanging_disks(keyspace)))
+        continue;
       fail(ready ? fmt::format("/readyz of {} says that it serves {}, but requests fail there", to_string(id), name)
                  : fmt::format("{} serves {}, but its /readyz says: {}", to_string(id), name, ready.error().detail));
     }
@@ -83,7 +84,7 @@ Audit::Service Audit::check_readiness() {
 }
 
 // Lost and refilling replicas hinder only reads. A replica whose disk hangs may still answer a read
-// in their place, but status rightly does not count on that.
+// in their place, but health checks rightly do not count on that.
 bool Audit::may_read_from_hanging_disks(const topology::Keyspace& keyspace) const {
   const auto has_loss = [&](const topology::Partition& it) {
     const model::Replicas replicas = situation_.replicas(keyspace, it);

@@ -51,7 +51,7 @@ TEST(CpWrites, AFullLeaderHandsOverToOneWithRoom) {
 TEST(CpWrites, AFullLeaderStaysIfTheOthersAreFullToo) {
   Group group;
   const NodeId leader = group.elect();
-  tell_full(group, leader, group.others(leader), group.all());
+  tell_full(group, leader, {group.others(leader).front(), group.others(leader).back()}, group.all());
   group.at(leader).store().set_pressure(env::Pressure::disk_full);
   EXPECT_FALSE(group.run_until([&] { return group.with_role(ReplicaRole::leader) != leader; }, 2s));
 }
