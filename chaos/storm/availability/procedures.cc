@@ -9,6 +9,7 @@
 #include "backup/cut.h"
 #include "base/node_list.h"
 #include "health/quorum.h"
+#include "topology/loss.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
 #include "topology/regions.h"
@@ -20,7 +21,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration command_limit = 4s;  // without progress
 constexpr Duration rest_limit = 60s;
-constexpr int contending_clients = 12;
+constexpr int contending_clients = 30;
 
 void ignore_line(const std::string&) {}
 
@@ -62,11 +63,12 @@ std::string Procedures::run_one() {
       {"replace", [&] { return replace(); }},
       {"rebalance", [&] { return rebalance(); }}};
   if (is_healthy) {
-    choices.insert(choices.end(),
-                   {{"rolling_restart", [&] { return restart_in_turn(); }}, {"backup", [&] { return back_up(); }}});
+    choices.emplace_back("rolling_restart", [&] { return restart_in_turn(); });
+    choices.insert(choices.end(), 2, {"backup", [&] { return back_up(); }});
     if (!geography.regions.empty()) choices.emplace_back("label", [&] { return label(); });
   } else {
     choices.emplace_back("stop", [&] { return stop_a_node(); });
+    if (!geography.regions.empty()) choices.insert(choices.end(), 2, {"replace", [&] { return replace(); }});
   }
   if (!dead.empty()) choices.insert(choices.end(), 4, {"recover", [&] { return recover(); }});
   const auto& [name, procedure] = choices[random.below(choices.size())];
@@ -297,6 +299,9 @@ Result<void> Procedures::finish() {
     for (const auto& [name, keyspace] : seen.catalog.keyspaces) {
       const bool is_system = keyspace.id == topology::system_keyspace;
       if (const auto moves = admin::moves_in(seen, name); !is_system && !moves.empty()) why = admin::describe(moves);
+      for (const topology::Partition& partition : keyspace.partitions) {
+        if (!lost_owners_of(keyspace, partition).empty()) why = name + " still counts lost replicas";
+      }
     }
     if (why.empty() && to_remove_.empty()) return {};
   }

@@ -5,7 +5,6 @@
 #include "base/node_list.h"
 #include "cp/storage/space.h"
 #include "health/tolerance.h"
-#include "topology/loss.h"
 #include "topology/regions.h"
 #include "wire/keys.h"
 
@@ -16,7 +15,6 @@ constexpr Duration purge_limit = std::chrono::seconds(30);
 
 std::string find_scar_in(const health::Survey& now, const health::Group& group) {
   const topology::Keyspace& keyspace = *now.catalog.find(group.keyspace);
-  if (!lost_owners_of(keyspace, *now.catalog.partition(group.partition)).empty()) return "still counts lost replicas";
   if (group.mode == Mode::ap) return {};
   if (group.leader == NodeId()) return "has no leader";
   if (!keyspace.leader_region.empty() && topology::region_of(now.catalog, group.leader) != keyspace.leader_region)

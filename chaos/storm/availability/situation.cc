@@ -43,6 +43,15 @@ void Situation::inject(bool may_be_partial) {
   }
 }
 
+bool Situation::kill_beside_new_disk() {
+  if (new_disks_.empty()) return false;
+  std::vector<NodeId> near = members_in_region_of(new_disks_.front());
+  std::erase_if(near, [&](NodeId id) { return holds(new_disks_, id) || !cluster_.node(id).is_up(); });
+  if (near.empty()) return false;
+  kill(near[run_.world.random().below(near.size())]);
+  return true;
+}
+
 // Nodes that join later are on the other side.
 void Situation::cut_off(const std::vector<NodeId>& side) {
   note("cut_off: " + names_of(side));

@@ -18,6 +18,8 @@ class Situation {
 
   // Injects a random fault. Those that divide the network unevenly need `may_be_partial`.
   void inject(bool may_be_partial);
+  // Kills a neighbour of a new disk, so that its region needs that disk. Returns false without one.
+  bool kill_beside_new_disk();
   void kill(NodeId id);
   void stop_for_good(NodeId id);
   // Ends all faults, and restarts the nodes that are not gone for good.

@@ -91,8 +91,9 @@ class OutageRun {
     run_.world.run_for(adapt_time);
     const Audit::Service before = audit("under lasting faults");
     if (has_procedure && run_.result.passed()) follow_a_guide(before);
-    if (run_.result.passed() && random.chance(0.5)) {
-      situation_.inject(/*may_be_partial=*/true);
+    const bool is_aimed = has_procedure && random.chance(0.5) && situation_.kill_beside_new_disk();
+    if (run_.result.passed() && (is_aimed || random.chance(0.5))) {
+      if (!is_aimed) situation_.inject(/*may_be_partial=*/true);
       run_.world.run_for(adapt_time);
       audit("after a further fault");
     }
