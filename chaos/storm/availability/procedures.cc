@@ -21,6 +21,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration command_limit = 4s;  // without progress
 constexpr Duration rest_limit = 60s;
+constexpr Duration transfer_deadline = 30s;
 constexpr int contending_clients = 30;
 
 void ignore_line(const std::string&) {}
@@ -61,14 +62,14 @@ std::string Procedures::run_one() {
       {"add", grow},
       {"remove", [&] { return remove(some); }},
       {"replace", [&] { return replace(); }},
+      {"stop", [&] { return stop_a_node(); }},
       {"rebalance", [&] { return rebalance(); }}};
   if (is_healthy) {
     choices.emplace_back("rolling_restart", [&] { return restart_in_turn(); });
     choices.insert(choices.end(), 2, {"backup", [&] { return back_up(); }});
     if (!geography.regions.empty()) choices.emplace_back("label", [&] { return label(); });
-  } else {
-    choices.emplace_back("stop", [&] { return stop_a_node(); });
-    if (!geography.regions.empty()) choices.insert(choices.end(), 2, {"replace", [&] { return replace(); }});
+  } else if (!geography.regions.empty()) {
+    choices.insert(choices.end(), 2, {"replace", [&] { return replace(); }});
   }
   if (!dead.empty()) choices.insert(choices.end(), 4, {"recover", [&] { return recover(); }});
   const auto& [name, procedure] = choices[random.below(choices.size())];
@@ -158,9 +159,11 @@ Result<void> Procedures::remove(NodeId id) {
 
 // The operator gives up a disk only if the command would not ask for --accept-loss.
 Result<void> Procedures::replace() {
-  const NodeId id = any_of(topology::active_members(situation_.map()));
   const health::Survey seen = survey();
-  TRY(admin::check_replacement(seen, id));
+  std::vector<NodeId> nodes = topology::active_members(seen.catalog);
+  std::erase_if(nodes, [&](NodeId it) { return !admin::check_replacement(seen, it); });
+  if (nodes.empty()) return fail(Code::invalid, "every disk is needed");
+  const NodeId id = any_of(nodes);
   for (const health::Group& group : seen.groups) {
     std::vector<NodeId> others = group.voters;
     std::erase(others, id);
@@ -240,9 +243,9 @@ Result<void> Procedures::label() {
       first, [](Admin& admin, auto done) { admin.drop_keyspace("early", std::move(done)); }));
 }
 
-// All transfers want the same keys.
-void Procedures::transfer_until(const std::shared_ptr<bool>& is_over) {
-  if (*is_over) return;
+// All transfers want the same keys, and are patient.
+void Procedures::transfer_again() {
+  if (!is_contending_) return void(--transferring_);
   const topology::Keyspace& bank = *situation_.before().find("bank");
   caller::Operation transfer{.keyspace = bank.name, .verb = Verb::txn};
   for (const topology::Partition& partition : bank.partitions) {
@@ -250,14 +253,14 @@ void Procedures::transfer_until(const std::shared_ptr<bool>& is_over) {
     transfer.operands.ensure().then_steps.push_back({.verb = Verb::increment, .key = transfer.key, .delta = 1});
   }
   transfer.key = transfer.operands->then_steps.front().key;
-  audit_.send(
-      any_of(topology::active_members(situation_.before())), std::move(transfer),
-      [this, is_over](const Response&) { run_.world.after(100ms, [this, is_over] { transfer_until(is_over); }); });
+  transfer.deadline = transfer_deadline;
+  audit_.send(any_of(topology::active_members(situation_.before())), std::move(transfer),
+              [this](const Response&) { run_.world.after(100ms, [this] { transfer_again(); }); });
 }
 
 Result<void> Procedures::back_up() {
-  const auto is_over = std::make_shared<bool>(false);
-  for (int i = 0; i < contending_clients; ++i) transfer_until(is_over);
+  is_contending_ = true;
+  for (transferring_ = 0; transferring_ < contending_clients; ++transferring_) transfer_again();
   run_.world.run_for(1s);
   const auto take = [&]() -> Result<void> {
     TRY(backup_nodes_.connect(situation_.running_members().front(), false));
@@ -267,8 +270,8 @@ Result<void> Procedures::back_up() {
     return {};
   };
   const auto taken = take();
-  *is_over = true;
-  run_.world.run_for(limits::request_budget_default);
+  is_contending_ = false;
+  ASSERT(cluster_.wait([this] { return transferring_ == 0; }, 2 * transfer_deadline));
   return taken;
 }
 

@@ -36,7 +36,7 @@ class Procedures {
   Result<void> label();
   Result<void> label_regions();
   Result<void> back_up();
-  void transfer_until(const std::shared_ptr<bool>& is_over);
+  void transfer_again();
   NodeId any_of(const std::vector<NodeId>& nodes) { return nodes[run_.world.random().below(nodes.size())]; }
   std::vector<NodeId> dead_members();
 
@@ -49,6 +49,8 @@ class Procedures {
   std::vector<NodeId> to_add_;      // they run, but have not joined
   std::vector<NodeId> to_replace_;  // likewise
   std::vector<NodeId> to_remove_;
+  bool is_contending_ = false;  // clients compete for locks during a backup
+  int transferring_ = 0;        // those that have not stopped yet
 };
 
 }  // namespace rift::chaos::storm
