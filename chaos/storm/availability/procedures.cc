@@ -21,8 +21,8 @@ using namespace std::chrono_literals;
 
 constexpr Duration command_limit = 4s;  // without progress
 constexpr Duration rest_limit = 60s;
-constexpr Duration transfer_deadline = 30s;
-constexpr int contending_clients = 30;
+constexpr int contending_clients = 24;
+constexpr std::uint64_t ledger_accounts = 10;
 
 void ignore_line(const std::string&) {}
 
@@ -214,16 +214,13 @@ Result<void> Procedures::label_regions() {
 // the command refuses that, the operator does what its message says.
 Result<void> Procedures::label() {
   const std::vector<NodeId> all = situation_.running_members();
-  const std::string first = sim::SimNetwork::address_of(all.front());
   const topology::KeyspaceSpec early{.name = "early",
                                      .mode = Mode::ap,
                                      .partitions = 3,
                                      .read = Level::local_majority,
                                      .write = Level::local_majority};
   TRY(admin::label_members(members(), all, ""));
-  TRY(calls_->call<topology::Catalog>(first,
-                                      [&](Admin& admin, auto done) { admin.create_keyspace(early, std::move(done)); }));
-  run_.world.run_for(2s);
+  TRY(create(early));
   if (const auto labelled = label_regions(); !labelled) {
     situation_.note("label_refused: " + labelled.error().detail);
     for (const char* name : {"early", "carts"})
@@ -239,40 +236,52 @@ Result<void> Procedures::label() {
         return fail(Code::io, "after labelling, a read at the default level got: " + read.why);
     }
   }
-  return without_value(calls_->call<topology::Catalog>(
-      first, [](Admin& admin, auto done) { admin.drop_keyspace("early", std::move(done)); }));
+  return drop("early");
 }
 
-// All transfers want the same keys, and are patient.
+// There are few accounts, so transfers wait for each other in long chains.
 void Procedures::transfer_again() {
   if (!is_contending_) return void(--transferring_);
-  const topology::Keyspace& bank = *situation_.before().find("bank");
-  caller::Operation transfer{.keyspace = bank.name, .verb = Verb::txn};
-  for (const topology::Partition& partition : bank.partitions) {
-    transfer.key = audit_.key_in(bank, partition.id, "account");
-    transfer.operands.ensure().then_steps.push_back({.verb = Verb::increment, .key = transfer.key, .delta = 1});
-  }
-  transfer.key = transfer.operands->then_steps.front().key;
-  transfer.deadline = transfer_deadline;
+  Rng& random = run_.world.random();
+  const std::uint64_t payer = random.below(ledger_accounts);
+  caller::Operation transfer{.keyspace = "ledger", .verb = Verb::txn, .key = Bytes(std::to_string(payer))};
+  for (const std::uint64_t account : {payer, (payer + 1 + random.below(ledger_accounts - 1)) % ledger_accounts})
+    transfer.operands.ensure().then_steps.push_back(
+        {.verb = Verb::increment, .key = Bytes(std::to_string(account)), .delta = 1});
   audit_.send(any_of(topology::active_members(situation_.before())), std::move(transfer),
               [this](const Response&) { run_.world.after(100ms, [this] { transfer_again(); }); });
 }
 
 Result<void> Procedures::back_up() {
+  TRY(create({.name = "ledger", .mode = Mode::cp, .partitions = 8}));
   is_contending_ = true;
   for (transferring_ = 0; transferring_ < contending_clients; ++transferring_) transfer_again();
-  run_.world.run_for(1s);
+  run_.world.run_for(2s);
   const auto take = [&]() -> Result<void> {
     TRY(backup_nodes_.connect(situation_.running_members().front(), false));
-    const topology::Keyspace& bank = *backup_nodes_.catalog()->find("bank");
-    const auto cut = TRY(backup::Cut::take(backup_nodes_, bank));
-    for (const topology::Partition& partition : bank.partitions) TRY(cut->read(partition));
+    const topology::Keyspace& ledger = *backup_nodes_.catalog()->find("ledger");
+    const auto cut = TRY(backup::Cut::take(backup_nodes_, ledger));
+    for (const topology::Partition& partition : ledger.partitions) TRY(cut->read(partition));
     return {};
   };
   const auto taken = take();
   is_contending_ = false;
-  ASSERT(cluster_.wait([this] { return transferring_ == 0; }, 2 * transfer_deadline));
+  ASSERT(cluster_.wait([this] { return transferring_ == 0; }, 2 * limits::request_budget_default));
+  TRY(drop("ledger"));
   return taken;
+}
+
+Result<void> Procedures::create(const topology::KeyspaceSpec& spec) {
+  TRY(calls_->call<topology::Catalog>(sim::SimNetwork::address_of(situation_.running_members().front()),
+                                      [&](Admin& admin, auto done) { admin.create_keyspace(spec, std::move(done)); }));
+  run_.world.run_for(2s);
+  return {};
+}
+
+Result<void> Procedures::drop(const std::string& keyspace) {
+  return without_value(calls_->call<topology::Catalog>(
+      sim::SimNetwork::address_of(situation_.running_members().front()),
+      [&](Admin& admin, auto done) { admin.drop_keyspace(keyspace, std::move(done)); }));
 }
 
 Result<void> Procedures::finish() {

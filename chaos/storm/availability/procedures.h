@@ -37,6 +37,8 @@ class Procedures {
   Result<void> label_regions();
   Result<void> back_up();
   void transfer_again();
+  Result<void> create(const topology::KeyspaceSpec& spec);  // and waits for its leaders
+  Result<void> drop(const std::string& keyspace);
   NodeId any_of(const std::vector<NodeId>& nodes) { return nodes[run_.world.random().below(nodes.size())]; }
   std::vector<NodeId> dead_members();
 
