@@ -16,7 +16,7 @@ namespace rift::chaos::storm {
 namespace {
 
 TEST(Outages, RequestsAndHealthAgreeWithTheModel) {
-  constexpr std::uint64_t many = 200;
+  constexpr std::uint64_t many = 500;
   const std::uint64_t seeds = seed_count(many);
   std::set<std::string> reached;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
