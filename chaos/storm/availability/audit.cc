@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "base/node_list.h"
 #include "topology/owners.h"
 
 namespace rift::chaos::storm {
@@ -230,8 +229,11 @@ void Audit::add_probe(const topology::Catalog& map, const model::Faults& faults,
   if (awaits_clock || !topology::is_active(map, probe.ask.through)) probe.duty = std::min(probe.duty, Duty::may);
   // A former cp replica answers reads at ONE until its group has removed it.
   const topology::Partition* earlier = situation_.before().partition(probe.partitions.front());
+  const auto is_near = [&](NodeId node) {
+    return model::are_linked(faults, probe.ask.through, node) && map.members.contains(node);
+  };
   if (keyspace.mode == Mode::cp && probe.ask.level == Level::one && probe.ask.access == Access::read &&
-      earlier != nullptr && holds(earlier->owners, probe.ask.through))
+      earlier != nullptr && std::ranges::any_of(earlier->owners, is_near))
     probe.duty = std::max(probe.duty, Duty::may);
   probes_.push_back(std::move(probe));
 }

@@ -57,15 +57,19 @@ bool Leadership::relieve(raft::Reason why, Round& round, LogIndex enough) {
   const Time now = round.context.now;
   const auto to = best_successor(now, enough);
   if (!transfer(why, round, enough)) return false;
-  relief_ = {.term = core_.raft.term(), .to = to.value_or(NodeId()), .rest_until = now + relief_interval};
+  relief_ = {.to = to.value_or(NodeId()), .rest_until = now + relief_interval};
   return true;
 }
 
-// A transfer to a node that has just died says nothing about the other voters.
+// A transfer to a node that has died since, or whose disk hangs, says nothing about the others.
 bool Leadership::rests(Time now) const {
-  if (now >= relief_.rest_until) return false;
-  const auto has_died = [&](const auto& peer) { return peer.node == relief_.to && !core_.is_active(peer, now); };
-  return core_.raft.term() != relief_.term || std::ranges::none_of(core_.raft.peers(), has_died);
+  const auto has_failed = [&](const auto& peer) { return peer.node == relief_.to && !can_lead(peer, now); };
+  return now < relief_.rest_until && std::ranges::none_of(core_.raft.peers(), has_failed);
+}
+
+bool Leadership::can_lead(const raft::PeerStatus& peer, Time now) const {
+  return core_.raft.config()->stays_voter(peer.node) && core_.is_active(peer, now) &&
+         !(core_.view && core_.view->hanging.contains(peer.node));
 }
 
 bool Leadership::have_all_voters(LogIndex index) const {
@@ -88,8 +92,7 @@ std::optional<NodeId> Leadership::best_successor(Time now, LogIndex enough) cons
                         [&](const auto& peer) { return !core_.view || !core_.view->full.contains(peer.node); });
   for (const auto& peer : peers) {
     const LogIndex match = std::min(peer.match, enough);
-    if (!core_.raft.config()->stays_voter(peer.node) || !core_.is_active(peer, now) || (best && match <= most))
-      continue;
+    if (!can_lead(peer, now) || (best && match <= most)) continue;
     best = peer.node;
     most = match;
   }
@@ -104,9 +107,7 @@ std::optional<NodeId> Leadership::successor_at_home(Time now) const {
     const Lag lag = core_.lag.lag_behind(peer.match);
     const bool is_close =
         peer.match >= core_.raft.commit() || (!lag.is_more && lag.time < core_.options.raft.heartbeat_interval);
-    if (is_close && core_.raft.config()->stays_voter(peer.node) && core_.is_active(peer, now) &&
-        !core_.view->full.contains(peer.node))
-      able.push_back(peer.node);
+    if (is_close && can_lead(peer, now) && !core_.view->full.contains(peer.node)) able.push_back(peer.node);
   }
   return first_in_leader_region(std::move(able), core_.options.partition, *core_.view);
 }

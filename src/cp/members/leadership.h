@@ -42,11 +42,11 @@ class Leadership {
   };
   // The last transfer because of the store or the disk.
   struct Relief {
-    Term term{};
     NodeId to{};
     Time rest_until{};
   };
   bool rests(Time now) const;
+  bool can_lead(const raft::PeerStatus& peer, Time now) const;
   bool relieve(raft::Reason why, Round& round, LogIndex enough = raft::index_max);
   bool have_all_voters(LogIndex index) const;
   std::optional<NodeId> successor_at_home(Time now) const;
