@@ -88,12 +88,15 @@ def test_a_transaction_across_partitions_is_sent_again_only_if_its_node_is_silen
         nodes: ScriptedNodes, monkeypatch: pytest.MonkeyPatch, is_alive: bool) -> None:
     async def probe(_: object, address: str, timeout: float) -> Any:
         probed.append(address)
-        return None if is_alive or address not in [nodes.addresses[node] for node in copies[:1]] else refusal("timeout", "no response")
+        is_silent = not is_alive and address in [nodes.addresses[node] for node in copies[:1]]
+        return refusal("timeout", "no response") if is_silent else None
 
     def at(point: str, node: int, context: Any) -> None:
         copies.append(node)
-        if len(copies) == 1:
-            eventually(lambda: len(probed) > 5, "the client looks at the node", 0.01) if is_alive else stay_silent(context)
+        if len(copies) == 1 and is_alive:
+            eventually(lambda: len(probed) > 5, "the client looks at the node", 0.01)
+        elif len(copies) == 1:
+            stay_silent(context)
 
     probed, copies, nodes.at = [], [], at
     nodes.reply = lambda *_: kv.Reply(code="ok", outcome=kv.OUTCOME_DONE, results={"succeeded": True, "items": [{}, {}]})

@@ -42,7 +42,8 @@ def test_a_member_that_is_no_longer_scraped_is_down_if_no_peer_hears_it(tmp_path
     firing = [] if is_heard else [{"labels": '{from="n3"}', "value": 1}]
     query = 'max by (from) (ALERTS{alertname="RiftNodeDown",alertstate="firing",severity="critical"})'
     test = {"input_series": series, "promql_expr_test": [{"expr": query, "eval_time": "4m", "exp_samples": firing}]}
-    (tmp_path / "test.yaml").write_text(json.dumps({"rule_files": [str(DEPLOY / "alerts.yaml")], "tests": [{"interval": "1m", **test}]}))
+    tests = {"rule_files": [str(DEPLOY / "alerts.yaml")], "tests": [{"interval": "1m", **test}]}
+    (tmp_path / "test.yaml").write_text(json.dumps(tests))
     run(TOOLS / "promtool", "test", "rules", tmp_path / "test.yaml")
 
 

@@ -264,7 +264,7 @@ Result<void> Procedures::back_up() {
     for (const topology::Partition& partition : ledger.partitions) TRY(cut->read(partition));
     return {};
   };
-  const auto taken = take();
+  auto taken = take();
   is_contending_ = false;
   ASSERT(cluster_.wait([this] { return transferring_ == 0; }, 2 * limits::request_budget_default));
   TRY(drop("ledger"));
