@@ -49,7 +49,9 @@ Result<void> Cut::pin_within(Duration limit) {
     tell_members(DumpAction::keep);
     if (has_older_member_) return {};  // then no transaction spans partitions, which read() checks
     const Duration pause = members_.size() == catalog->members.size() ? cut_drain_time : short_pause;
+    const std::vector<topology::Member> asked = members_;
     auto pinned = pin_during_pause(std::min(nodes_.now() + pause, end));
+    members_ = asked;  // one that has not answered in time may have paused all the same
     tell_members(DumpAction::pause);
     if (pinned) return {};
     tell_members(DumpAction::release);

@@ -11,7 +11,9 @@ namespace {
 // By then a node reports a silent peer as unreachable, and an open sync as hanging.
 constexpr Duration evidence_wait_max = limits::sync_hangs_from + std::chrono::seconds(1);
 
-bool is_fresh(const NodeStatus& status, Duration age_max) {
+// The node's clock may be slower than this one, and so report too low an age.
+bool is_fresh(const NodeStatus& status, Duration since_question) {
+  const Duration age_max = since_question - 2 * since_question / limits::clock_drift_one_in;
   const bool knows_disk = !status.sync || status.sync->age < age_max || status.sync->wait >= limits::sync_hangs_from;
   return knows_disk && (!status.reachable_age || *status.reachable_age < age_max);
 }

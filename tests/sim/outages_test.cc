@@ -27,7 +27,7 @@ TEST(Outages, RequestsAndHealthAgreeWithTheModel) {
   }
   EXPECT_THAT(reached, testing::IsSupersetOf({"sim.must_be_served", "sim.must_be_refused"}));
   if (seeds < many) return;
-  EXPECT_THAT(reached, testing::IsSupersetOf({"disk_hangs", "disk_full", "one_way_cut", "add_done", "remove_done",
+  EXPECT_THAT(reached, testing::IsSupersetOf({"disk_hangs", "disk_full", "one_way_cut", "add_done", "member_removed",
                                               "replace_done", "recover_done", "rebalance_done", "label_done",
                                               "rolling_restart_done", "backup_done", "leader_stopped_at_home"}));
 }

@@ -76,7 +76,9 @@ std::string Procedures::run_one() {
   situation_.note(name);
   const auto done = procedure();
   situation_.note(done ? name + "_done" : name + "_refused_or_stuck: " + done.error().detail);
-  if (!done && is_healthy && (done.error().code != Code::invalid || name == "label"))
+  // A cut around all members separates them only from a new one.
+  const bool was_unhindered = is_healthy && situation_.faults(situation_.map()).cuts.empty();
+  if (!done && was_unhindered && (done.error().code != Code::invalid || name == "label"))
     run_.result.failures.push_back(
         fmt::format("the procedure {} failed on a healthy cluster: {}", name, done.error().detail));
   return name;
@@ -152,6 +154,7 @@ Result<void> Procedures::rebalance() {
 
 Result<void> Procedures::remove(NodeId id) {
   auto removed = without_value(members().remove(id, ignore_line));
+  if (removed) situation_.note("member_removed: " + to_string(id));
   if (removed) situation_.stop_for_good(id);
   if (!removed && removed.error().code != Code::invalid) to_remove_.push_back(id);
   return removed;

@@ -45,7 +45,8 @@ bool Misreader::garbles(env::Table table, ByteView key, const Bytes& value, sim:
 }
 
 // In ap, an owner with an older version would be taken for a sound copy (docs/design/ap-repair.md).
-// So every owner must have the record, and must keep it through a power loss.
+// So every owner must have the record, and must keep it through a power loss. No former owner may
+// have another version either, because a node with an older map would ask it.
 void Misreader::reject_a_record(const std::string& name) {
   const auto keyspace = cluster_.keyspace(name);
   if (!is_on_ || !keyspace) return;
@@ -62,8 +63,13 @@ void Misreader::reject_a_record(const std::string& name) {
       sim::SimDisk& disk = cluster_.node(id).disk();
       return MUST(disk.reread(table, row.key)) != row.value || disk.durable(table, row.key) != row.value;
     };
+    const auto has_another = [&](NodeId id) {
+      const auto kept = cluster_.node(id).disk().durable(table, row.key);
+      return kept && kept != row.value;
+    };
     return !is_users_record(table, row.key) || rejected_.contains(row.key) ||
-           (keyspace->mode == Mode::ap && std::ranges::any_of(holders, differs));
+           (keyspace->mode == Mode::ap &&
+            (std::ranges::any_of(holders, differs) || std::ranges::any_of(cluster_.ids(), has_another)));
   });
   if (rows.empty()) return;
   const env::KeyValue& row = rows[random_.below(rows.size())];
