@@ -14,7 +14,8 @@ namespace {
 constexpr std::size_t split_voters_min = 5;
 // For the last entries of the leader to reach the disks. Their sync restarts the timers.
 constexpr Duration append_drain_time = std::chrono::milliseconds(50);
-constexpr Duration delay_between_groups = std::chrono::milliseconds(30);
+// Longer than a node needs for the requests that have queued during its pause.
+constexpr Duration delay_between_groups = std::chrono::milliseconds(60);
 // Longer than the round trip of a pre-vote to the other group.
 constexpr Duration delay_between_candidates = 3 * delay_between_groups;
 
