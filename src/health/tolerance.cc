@@ -63,11 +63,13 @@ Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vect
 
 // Whether one coordinator can use a majority of the present replicas, and one of the next.
 bool are_on_one_side(const Survey& survey, const Group& group, const std::vector<NodeId>& present,
-                     const std::vector<NodeId>& next, bool is_regional) {
+                     const std::vector<NodeId>& next, const std::string& region = {}) {
+  const bool is_regional = !region.empty();
   const auto reaches_majority = [&](NodeId node, const std::vector<NodeId>& replicas) {
     return replicas.empty() || 2 * count_available(survey, group, replicas, is_regional, node) > std::ssize(replicas);
   };
   return std::ranges::any_of(survey.nodes, [&](const auto& node) {
+    if (is_regional && topology::region_of(survey.catalog, node.first) != region) return false;
     return reaches_majority(node.first, present) && reaches_majority(node.first, next);
   });
 }
@@ -80,7 +82,7 @@ Tolerance tolerance_of(const Survey& survey, const Group& group) {
   const Tolerance goal = tolerance_of(survey, group, sets.back());
   if (group.mode == Mode::ap) {
     now = std::min(now, goal);
-    if (now.spare >= 0 && !are_on_one_side(survey, group, sets.front(), sets.back(), false)) now.spare = -1;
+    if (now.spare >= 0 && !are_on_one_side(survey, group, sets.front(), sets.back())) now.spare = -1;
     return now;
   }
   now.spare = std::min(now.spare, std::max<std::ptrdiff_t>(goal.spare, 0));
@@ -145,7 +147,7 @@ std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, 
     for (const std::vector<NodeId>& replicas : sets) {
       for (const auto& [region, nodes] : topology::by_region(survey.catalog, replicas)) {
         std::ptrdiff_t spare = tolerance_of(survey, group, nodes, lost, region).spare;
-        if (spare >= 0 && nodes != present[region] && !are_on_one_side(survey, group, present[region], nodes, true))
+        if (spare >= 0 && nodes != present[region] && !are_on_one_side(survey, group, present[region], nodes, region))
           spare = -1;
         std::ptrdiff_t& least = margins.try_emplace(region, spare).first->second;
         least = std::min(least, spare);

@@ -227,7 +227,8 @@ void Audit::add_probe(const topology::Catalog& map, const model::Faults& faults,
                             std::ranges::any_of(map.members, is_new) &&
                             2 * std::ranges::count_if(map.members, is_heard) <= std::ssize(map.members);
   if (awaits_clock || !topology::is_active(map, probe.ask.through)) probe.duty = std::min(probe.duty, Duty::may);
-  // A former cp replica answers reads at ONE until its group has removed it.
+  // A former cp replica that is cut off from its group may never learn of its removal, and goes on
+  // answering reads at ONE. The model cannot tell whether it has learned.
   const topology::Partition* earlier = situation_.before().partition(probe.partitions.front());
   const auto is_near = [&](NodeId node) {
     return model::are_linked(faults, probe.ask.through, node) && map.members.contains(node);

@@ -86,11 +86,12 @@ Audit::Service Audit::check_readiness() {
 // Lost and refilling replicas hinder only reads. A replica whose disk hangs may still answer a read
 // in their place, but health checks rightly do not count on that.
 bool Audit::may_read_from_hanging_disks(const topology::Keyspace& keyspace) const {
-  const auto has_loss = [&](const topology::Partition& it) {
-    const model::Replicas replicas = situation_.replicas(keyspace, it);
-    return keyspace.mode == Mode::ap && !(replicas.lost.empty() && replicas.refilling.empty());
-  };
-  return !situation_.faults(situation_.map()).hanging.empty() && std::ranges::any_of(keyspace.partitions, has_loss);
+  const model::Faults faults = situation_.faults(situation_.map());
+  return std::ranges::any_of(keyspace.partitions, [&](const topology::Partition& partition) {
+    const model::Replicas replicas = situation_.replicas(keyspace, partition);
+    return keyspace.mode == Mode::ap && !(replicas.lost.empty() && replicas.refilling.empty()) &&
+           std::ranges::any_of(replicas.present, [&](NodeId id) { return faults.hanging.contains(id); });
+  });
 }
 
 void Audit::check_status(const health::Survey& survey) {

@@ -30,7 +30,7 @@ void Leadership::relieve_pressure(Round& round) {
   if (!have_all_voters(pressed_->index) && now - pressed_->found < core_.options.raft.election_timeout_min) return;
   const auto best = best_successor(now, pressed_->index);
   if (round.turn.pressure() == env::Pressure::disk_full && best && core_.view && core_.view->full.contains(*best))
-    return;  // an election would only interrupt the deletes
+    return;  // the successor is no better, and an election would interrupt the deletes
   if (!relieve(raft::Reason::store_pressure, round, pressed_->index)) return;
   MARK(round.turn.recorder(), "cp.pressure_relieved");
 }

@@ -83,7 +83,8 @@ std::optional<raft::Config> next_change(const GroupState& state, const topology:
   // once, because its disk is lost. A silent one goes for the first replacement: beside it, the new
   // voter would only enlarge the quorum.
   next.voters = filtered(spec.voters, is_ready);
-  auto joining = std::ranges::count_if(next.voters, [&](NodeId n) { return !config.is_voter(n); });
+  auto joining = std::ranges::count_if(next.voters, [&](NodeId n) { return !config.is_voter(n); }) -
+                 std::ranges::count_if(spec.gone, [&](NodeId n) { return config.is_voter(n); });
   for (const NodeId voter : config.voters) {
     if (holds(spec.voters, voter) || all_ready || holds(spec.gone, voter)) continue;
     if (is_active(state, voter) || joining-- <= 0) next.voters.push_back(voter);

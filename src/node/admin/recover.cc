@@ -12,8 +12,14 @@
 namespace rift::node {
 namespace {
 
-std::uint32_t recoveries_of_system(const topology::Catalog& map) {
-  return map.partition(topology::system_partition)->refounded;
+// Adapts a plan to a later map. A map that has recorded a recovery of `_system` since has skipped
+// many epochs. It must refuse the plan, or the groups would be recovered twice.
+topology::AcceptedLoss carried_over(topology::AcceptedLoss loss, const topology::Catalog& map) {
+  if (map.epoch.value() - loss.epoch.value() >= topology::lost_epochs_stride) return loss;
+  loss.epoch = map.epoch;
+  std::erase_if(loss.lost, [&](NodeId node) { return map.member(node) == nullptr; });
+  std::erase_if(loss.survivors, [&](const auto& survivor) { return map.partition(survivor.first) == nullptr; });
+  return loss;
 }
 
 }  // namespace
@@ -90,17 +96,17 @@ void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> d
 // the end of this node's log, so the map may be newer than the plan. It is too late to refuse then:
 // unless the map names the lost members, they could return and continue the old group.
 void Node::write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
-  const std::uint32_t times = recoveries_of_system(*map_.catalog());
-  const auto accept = [loss = std::move(loss), times](const topology::Catalog& catalog) {
-    topology::AcceptedLoss current = loss;
-    if (recoveries_of_system(catalog) == times) current.epoch = catalog.epoch;
-    return topology::accept_loss(catalog, current);
+  const auto is_plan_outdated = std::make_shared<bool>(false);
+  const auto accept = [loss = std::move(loss), is_plan_outdated](const topology::Catalog& catalog) {
+    *is_plan_outdated = catalog.epoch != loss.epoch;
+    return topology::accept_loss(catalog, carried_over(loss, catalog));
   };
-  const auto answer = [done = std::move(done)](Result<topology::Catalog> changed) {
-    if (changed) return done(std::move(changed));
-    done(fail(Code::timeout, fmt::format("the keyspace _system was recovered, but the loss may not be recorded yet "
-                                         "({}); keep the lost nodes stopped, and repeat the command",
-                                         changed.error().detail)));
+  const auto answer = [done = std::move(done), is_plan_outdated](Result<topology::Catalog> changed) {
+    if (changed && !*is_plan_outdated) return done(std::move(changed));
+    const std::string why = changed ? "a last change of the cluster map is not in the plan" : changed.error().detail;
+    done(fail(Code::timeout, fmt::format("the keyspace _system was recovered, but the recovery may be incomplete: {}. "
+                                         "Keep the lost nodes stopped, and repeat the command",
+                                         why)));
   };
   change_catalog(accept, once_heard(answer));
 }

@@ -203,12 +203,19 @@ TEST_F(Loss, AnInterruptedRecoveryGoesOn) {
 TEST_F(Loss, IsRecordedAlthoughTheSurvivorsLogEndsWithAChangeOfTheMap) {
   ASSERT_TRUE(world.pass_until([&] { return leader(system) == n1; }));
   for (const std::uint32_t n : {2U, 3U}) world.cut(1, n);
-  world.node(1).create_keyspace({.name = "late", .mode = Mode::ap}, [](const Result<topology::Catalog>&) {});
+  world.node(1).create_keyspace({.name = "late", .mode = Mode::cp, .partitions = 1},
+                                [](const Result<topology::Catalog>&) {});
   world.pass(seconds(10));
   ASSERT_EQ(catalog(1).find("late"), nullptr);
-  const topology::Catalog map = lose_two();
-  EXPECT_NE(map.find("late"), nullptr);
-  EXPECT_EQ(map.member(n2)->state, topology::MemberState::lost);
+  world.kill(2);
+  world.kill(3);
+  const auto first = recover({.epoch = {}, .lost = {n2, n3}, .survivors = {{bank, n1}, {system, n1}}});
+  ASSERT_FALSE(first) << "the plan knows nothing of the new keyspace";
+  EXPECT_FALSE(took_no_effect(first.error().code));
+  EXPECT_EQ(catalog(1).member(n2)->state, topology::MemberState::lost);
+  const PartitionId late = world.partition_of(catalog(1), "late");
+  MUST(recover({.epoch = {}, .lost = {n2, n3}, .survivors = {{late, n1}}}));
+  EXPECT_TRUE(world.pass_until([&] { return leader(late) == n1 && leader(bank) == n1; }));
 }
 
 // Power fails at the moment when the map records the loss. The next start must recover the groups
