@@ -268,6 +268,7 @@ Result<topology::Catalog> Members::remove(NodeId node, const Tell& tell, const T
 Result<Survey> Members::wait_until_free(NodeId node, const topology::Catalog& changed, const Tell& show) const {
   const Time began = calls_->now();
   Patience patience(limit_, began);
+  TimeLeft time_left;
   std::optional<Departure> last;
   while (true) {
     auto seen = survey_since(changed);
@@ -280,7 +281,7 @@ Result<Survey> Members::wait_until_free(NodeId node, const topology::Catalog& ch
       last = departure_of(*seen, node);
       if (last->groups.empty()) return seen;
       patience.observe(*seen, last->groups, calls_->now());
-      show(last->progress);
+      show(last->progress + time_left.describe(last->moves, calls_->now()));
     }
     if (patience.is_over(calls_->now())) {
       if (last) return rift::fail(Code::timeout, last->why_stuck);
@@ -295,6 +296,7 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
                                                const Tell& show) const {
   const Time began = calls_->now();
   Patience patience(limit_, began);
+  TimeLeft time_left;
   while (true) {
     const auto seen = survey_since(changed);
     std::vector<Move> moves;
@@ -303,7 +305,7 @@ Result<topology::Catalog> Members::await_moves(const topology::Catalog& changed,
       for (const std::string& name : keyspaces) std::ranges::move(moves_in(*seen, name), std::back_inserter(moves));
       if (moves.empty()) return seen->catalog;
       patience.observe(*seen, partitions_of(moves), calls_->now());
-      show(describe(moves));
+      show(describe(moves) + time_left.describe(moves, calls_->now()));
     }
     if (patience.is_over(calls_->now())) {
       if (!seen)

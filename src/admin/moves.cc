@@ -1,11 +1,13 @@
 #include "admin/moves.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "base/node_list.h"
+#include "health/wording.h"
 #include "topology/moves.h"
 
 namespace rift::admin {
@@ -14,6 +16,7 @@ namespace {
 using Nodes = std::vector<NodeId>;
 
 constexpr std::size_t named_groups_max = 4;
+constexpr Duration pace_sample_min = std::chrono::seconds(2);
 
 Nodes without(Nodes nodes, const Nodes& others) {
   std::erase_if(nodes, [&](NodeId node) { return holds(others, node); });
@@ -140,7 +143,7 @@ Result<void> check_same_destinations(const topology::Catalog& planned, const top
 
 Departure departure_of(const Survey& survey, NodeId node) {
   Departure departure{.groups = groups_with(survey, node), .progress = {}, .why_stuck = {}};
-  std::vector<Move> moves;
+  std::vector<Move>& moves = departure.moves;
   std::vector<std::string> cp_groups;
   for (const Group& group : survey.groups) {
     if (std::ranges::find(departure.groups, group.name) == departure.groups.end()) continue;
@@ -163,6 +166,21 @@ Departure departure_of(const Survey& survey, NodeId node) {
     departure.why_stuck +=
         fmt::format(", or give up the writes that only this node has with `rift members recover --lost {}`", name);
   return departure;
+}
+
+std::string TimeLeft::describe(const std::vector<Move>& moves, Time now) {
+  std::uint64_t left = 0;
+  for (const Move& move : moves) {
+    if (!move.silent.empty()) first_left_ = 0;  // the move stands still, and its pace counts anew
+    left += 100 - std::min<std::uint64_t>(move.filled_percent.value_or(100), 100);
+  }
+  if (left >= first_left_) {
+    began_ = now;
+    first_left_ = left;
+  }
+  if (left == 0 || now - began_ < pace_sample_min) return {};
+  const double seconds = to_seconds(now - began_) * static_cast<double>(left) / static_cast<double>(first_left_ - left);
+  return fmt::format(", about {} left", health::short_time(std::chrono::seconds(std::lround(std::ceil(seconds)))));
 }
 
 void Patience::observe(const Survey& survey, const std::vector<std::string>& awaited, Time now) {

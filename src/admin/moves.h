@@ -42,8 +42,20 @@ struct Departure {
   std::vector<std::string> groups;  // groups_with(); empty: nothing
   std::string progress;             // one short line
   std::string why_stuck;            // with advice, in case the wait ends here
+  std::vector<Move> moves{};        // of ap partitions
 };
 Departure departure_of(const Survey& survey, NodeId node);
+
+// Estimates how long the moves of ap partitions still copy, from their pace since the first call.
+class TimeLeft {
+ public:
+  // Returns ", about 12 min left", or nothing while the pace is unknown.
+  std::string describe(const std::vector<Move>& moves, Time now);
+
+ private:
+  Time began_{};
+  std::uint64_t first_left_ = 0;  // percent, summed over the partitions
+};
 
 // Ends a wait for partitions once they have made no progress for `limit`. Progress means that fewer
 // of them are left, that a new owner fetches, or that a former owner hands over.

@@ -157,8 +157,9 @@ Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Tur
     delivery.bulk_generation = book_.begin_pass(target);
   }
   const env::Range range{.first = delivery.bulk.cursor, .last = core_.records.range().last};
+  const std::size_t keys_per_round_trip = keys_per_page(core_, turn.now().steady) * pages_per_round_trip(core_, target);
   const std::size_t keys_max =
-      delivery.is_of_whole_copy ? std::min(keys_per_page(core_, turn.now().steady), batch_keys_max) : batch_keys_max;
+      delivery.is_of_whole_copy ? std::min(keys_per_round_trip, batch_keys_max) : batch_keys_max;
   const auto page = TRY(turn.scan(env::Table::state_ap, range, keys_max, limits::scan_page_bytes_max));
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';

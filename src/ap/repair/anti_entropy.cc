@@ -83,19 +83,21 @@ bool AntiEntropy::is_urgent() const { return needs_data() || core_.horizon.is_fi
 
 Time AntiEntropy::next() const {
   if (!is_on()) return Time::max();
-  return session_ ? std::min(round_due_, session_->due) : round_due_;
+  if (!session_) return round_due_;
+  const Time page_due = session_->pages_due.empty() ? Time::max() : session_->pages_due.front();
+  return std::min({round_due_, session_->question_due, page_due});
 }
 
 Result<void> AntiEntropy::tick(Turn& turn) {
   const Time now = turn.now().steady;
   if (is_on() && now >= round_due_) begin_round(turn);
-  if (!session_ || now < session_->due) return {};
-  if (session_->is_throttled) return next_page(turn);
+  TRY(send_due_pages(turn));
+  if (!session_ || now < session_->question_due) return {};
   // A page is not asked for again because of silence alone. The reply to this small question comes
   // behind it in the same lane.
   if (session_->question_id == 0) session_->question_id = core_.new_call_id();
   session_->patience = std::min(2 * session_->patience, core_.options.timers.delivery_backoff_max);
-  session_->due = now + session_->patience;
+  session_->question_due = now + session_->patience;
   ask(session_->peer, session_->question_id, {}, turn);
   return {};
 }
@@ -191,11 +193,10 @@ void AntiEntropy::begin_session(Turn& turn) {
 }
 
 void AntiEntropy::wait_for_reply(Turn& turn) {
-  session_->is_throttled = false;
-  session_->asked_at = turn.now().steady;
   session_->question_id = 0;
   session_->patience = core_.options.timers.delivery_stall;
-  session_->due = turn.now().steady + session_->patience;
+  const bool waits = !session_->pull || session_->pull->pages_under_way() > 0;
+  session_->question_due = waits ? turn.now().steady + session_->patience : Time::max();
 }
 
 Result<void> AntiEntropy::on_leaves(const wire::SumsReply& reply, Turn& turn) {
@@ -211,11 +212,11 @@ Result<void> AntiEntropy::on_leaves(const wire::SumsReply& reply, Turn& turn) {
 Result<void> AntiEntropy::next_page(Turn& turn) {
   Session& session = *session_;
   const std::uint64_t sent_before = core_.counters.compare_bytes;
-  const bool has_asked = TRY(session.pull->ask(turn));
+  const bool has_more = TRY(session.pull->ask(turn));
   session.bytes += core_.counters.compare_bytes - sent_before;
   // After a loss of records, the leaves that seemed equal may not be.
   const bool is_whole = session.losses == core_.losses;
-  if (has_asked && is_whole) {
+  if (has_more && is_whole) {
     wait_for_reply(turn);
     return {};
   }
@@ -225,21 +226,29 @@ Result<void> AntiEntropy::next_page(Turn& turn) {
   return {};
 }
 
+Result<void> AntiEntropy::send_due_pages(Turn& turn) {
+  while (session_ && !session_->pages_due.empty() && session_->pages_due.front() <= turn.now().steady) {
+    session_->pages_due.erase(session_->pages_due.begin());
+    TRY(next_page(turn));
+  }
+  return {};
+}
+
 Result<void> AntiEntropy::on_page(NodeId from, const wire::PullReply& reply, std::size_t bytes, Turn& turn) {
   if (!session_ || session_->peer != from || !session_->pull || !session_->pull->waits_for(reply.token)) return {};
   session_->bytes += bytes;
-  const auto cost = TRY(session_->pull->on_reply(reply, turn));
+  const auto cost = TRY(session_->pull->on_reply(reply, bytes, turn));
   if (!cost) {
     end_session(turn);
     return {};
   }
-  session_->question_id = 0;
-  const Duration queued = session_->queue.of_page(turn.now().steady - session_->asked_at);
-  session_->due = core_.options.repair->charge(turn.now().steady, *cost, queued);
-  if (session_->due <= turn.now().steady) return next_page(turn);
-  MARK(turn.recorder(), "ap.comparison_throttled");
-  session_->is_throttled = true;
-  return {};
+  wait_for_reply(turn);
+  // Pages that are under way together share their wait.
+  const auto sharing = static_cast<Duration::rep>(session_->pull->pages_under_way() + 1);
+  const Duration queued = session_->queue.of_page(cost->round_trip) / sharing;
+  session_->pages_due.push_back(core_.options.repair->charge(turn.now().steady, cost->bytes, queued));
+  if (session_->pages_due.back() > turn.now().steady) MARK(turn.recorder(), "ap.comparison_throttled");
+  return send_due_pages(turn);
 }
 
 void AntiEntropy::finish(const Comparison& comparison, const wire::Standing& standing, Turn& turn) {

@@ -49,10 +49,9 @@ class AntiEntropy {
     std::uint64_t call_id = 0;      // of the query for the leaves
     std::uint64_t question_id = 0;  // of the query that shows whether a message was lost
     std::optional<Pull> pull{};     // once the leaves are known
-    bool is_throttled = false;      // `due` is for the next page; otherwise for the question
-    Time due{};
+    Time question_due = Time::max();
+    std::vector<Time> pages_due{};  // one for each answered page that the throttle holds up
     Duration patience{};
-    Time asked_at{};
     QueueTime queue{};
     std::uint64_t bytes = 0;
     std::uint64_t losses = 0;  // Core::losses at the beginning
@@ -68,6 +67,7 @@ class AntiEntropy {
   void begin_session(Turn& turn);
   Result<void> on_leaves(const wire::SumsReply& reply, Turn& turn);
   Result<void> next_page(Turn& turn);
+  Result<void> send_due_pages(Turn& turn);
   void wait_for_reply(Turn& turn);
   void finish(const Comparison& comparison, const wire::Standing& standing, Turn& turn);
   void end_session(Turn& turn);

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "ap/storage/states.h"
+#include "base/assert.h"
 #include "base/coding.h"
 
 namespace rift::ap {
@@ -18,6 +19,11 @@ constexpr std::size_t copy_overhead_bytes = 64;
 // Bounds the erased rows that one scan may have to step over.
 constexpr std::size_t page_leaves_max = 64;
 constexpr std::size_t page_keys_min = 16;
+// To another region: one more page under way for each `page_spacing` of the round trip.
+constexpr Duration page_spacing = std::chrono::microseconds(2500);
+constexpr std::size_t pages_under_way_max = 64;
+constexpr std::size_t window_bytes_max = limits::mebi;
+constexpr std::size_t pages_at_once_max = 4;  // the peer answers them in one turn
 // In Pull::held, with the time zero: the asker has a record of the key, but cannot read it.
 constexpr std::uint64_t unreadable_fingerprint = 0;
 
@@ -57,6 +63,11 @@ std::size_t keys_per_page(const Core& core, Time now) {
   const std::size_t pages_per_second = core.options.repair->has_clients(now) ? 1000 : 100;
   return std::clamp<std::size_t>(core.options.tuning.repair_bytes_per_second / pages_per_second / copy_cost_bytes,
                                  page_keys_min, wire::pull_keys_max);
+}
+
+std::size_t pages_per_round_trip(const Core& core, NodeId peer) {
+  const auto pages = static_cast<std::size_t>(core.placement.round_trip(peer) / page_spacing);
+  return std::clamp<std::size_t>(pages, 1, pages_under_way_max);
 }
 
 Result<void> answer_pull(Core& core, NodeId from, const wire::Pull& pull, Turn& turn) {
@@ -105,79 +116,143 @@ Pull::Pull(Core& core, HintBook& hints, NodeId peer, const wire::Standing& stand
       peer_(peer),
       standing_(standing),
       leaves_(leaves),
-      window_({.bytes_min = page_bytes_min, .bytes_max = pull_page_bytes_max, .queue = page_queue}) {}
+      window_({.bytes_min = page_bytes_min,
+               .bytes_max = std::min(pages_per_round_trip(core, peer) * pull_page_bytes_max, window_bytes_max),
+               .queue = page_queue}),
+      page_bytes_(page_bytes_min) {}
+
+bool Pull::waits_for(std::uint64_t token) const {
+  return std::ranges::any_of(stripes_, [&](const Stripe& it) { return it.page && it.page->call_id == token; });
+}
+
+std::size_t Pull::pages_under_way() const {
+  return stripes_.size() - static_cast<std::size_t>(std::ranges::count_if(stripes_, &Stripe::is_idle));
+}
+
+std::uint64_t Pull::percent() const {
+  std::size_t left = 0;
+  for (const Stripe& stripe : stripes_) left += stripe.end - stripe.leaf;
+  return 100 * (Sums::leaf_count - left) / Sums::leaf_count;
+}
+
+std::size_t Pull::pages_max() const {
+  return std::clamp<std::size_t>(window_.bytes() / page_bytes_, 1, pages_per_round_trip(core_, peer_));
+}
+
+Result<bool> Pull::ask(Turn& turn) {
+  ASSERT(pages_ > pages_under_way());
+  --pages_;
+  for (Stripe& stripe : stripes_) skip_fetched_leaves(stripe);
+  std::erase_if(stripes_, [](const Stripe& stripe) { return stripe.leaf == stripe.end; });
+  std::size_t wanted = std::min(pages_max() - std::min(pages_max(), pages_), pages_at_once_max);
+  while (stripes_.size() - pages_under_way() < wanted && split_idle_stripe()) continue;
+  for (Stripe& stripe : stripes_) {
+    if (wanted == 0 || !stripe.is_idle()) continue;
+    TRY(send_page(stripe, turn));
+    --wanted;
+    ++pages_;
+  }
+  return !stripes_.empty();
+}
+
+void Pull::skip_fetched_leaves(Stripe& stripe) const {
+  if (!stripe.is_idle()) return;
+  const Sums& sums = core_.records.sums();
+  while (stripe.leaf < stripe.end && (!leaves_[stripe.leaf] || sums.begin_of(stripe.leaf + 1) <= stripe.cursor))
+    ++stripe.leaf;
+}
+
+// Halves the widest one. Returns false if no idle stripe has two leaves that differ.
+bool Pull::split_idle_stripe() {
+  const auto width = [](const Stripe& stripe) { return stripe.is_idle() ? stripe.end - stripe.leaf : 0; };
+  const auto widest = std::ranges::max_element(stripes_, {}, width);
+  if (widest == stripes_.end() || !widest->is_idle()) return false;
+  std::vector<std::size_t> differing;
+  for (std::size_t leaf = widest->leaf; leaf < widest->end; ++leaf) {
+    if (leaves_[leaf]) differing.push_back(leaf);
+  }
+  if (differing.size() < 2) return false;
+  const std::size_t middle = differing[differing.size() / 2];
+  Stripe upper{.leaf = middle, .end = std::exchange(widest->end, middle)};
+  stripes_.push_back(std::move(upper));
+  return true;
+}
 
 // Equal leaves without records cost nothing, so they do not end a run.
-std::size_t Pull::end_of_run() const {
-  const std::size_t most = std::min(leaf_ + page_leaves_max, Sums::leaf_count);
-  std::size_t end = leaf_ + 1;
+std::size_t Pull::end_of_run(const Stripe& stripe) const {
+  const std::size_t most = std::min(stripe.leaf + page_leaves_max, stripe.end);
+  std::size_t end = stripe.leaf + 1;
   while (end < most && (leaves_[end] || core_.records.sums().leaf(end).keys == 0)) ++end;
   return end;
 }
 
-Result<bool> Pull::ask(Turn& turn) {
+Result<void> Pull::send_page(Stripe& stripe, Turn& turn) {
   const Sums& sums = core_.records.sums();
-  while (leaf_ < Sums::leaf_count && (!leaves_[leaf_] || sums.begin_of(leaf_ + 1) <= cursor_)) ++leaf_;
-  if (leaf_ == Sums::leaf_count) return false;
-  cursor_ = std::max(cursor_, sums.begin_of(leaf_));
-  call_id_ = core_.new_call_id();
-  held_.clear();
-  bytes_read_ = 0;
+  stripe.cursor = std::max(stripe.cursor, sums.begin_of(stripe.leaf));
+  const std::size_t bytes_max = std::clamp(window_.bytes() / pages_max(), page_bytes_min, pull_page_bytes_max);
+  const std::size_t keys_max = std::min(bytes_max / (2 * copy_overhead_bytes), keys_per_page(core_, turn.now().steady));
+  Page page{.call_id = core_.new_call_id(), .sent_at = turn.now().steady};
+  const auto own = TRY(core_.records.page(turn, {stripe.cursor, sums.begin_of(end_of_run(stripe))}, keys_max));
+  page.last = own.end;
   std::string held;
-  const std::size_t keys_max =
-      std::min(window_.bytes() / (2 * copy_overhead_bytes), keys_per_page(core_, turn.now().steady));
-  const auto page = TRY(core_.records.page(turn, {cursor_, sums.begin_of(end_of_run())}, keys_max));
-  last_ = page.end;
-  for (const env::KeyValue& row : page.rows) {
-    bytes_read_ += row.key.size() + row.value.size();
+  for (const env::KeyValue& row : own.rows) {
+    page.bytes_read += row.key.size() + row.value.size();
     const Slot slot = TRY(core_.records.read(turn, row));
-    put_u64(held, name_of(slot.key(), call_id_));
+    put_u64(held, name_of(slot.key(), page.call_id));
     put_u64(held, slot.stamp().hlc.bits());
     put_u64(held, slot.held ? fingerprint_of(xxh3_64(slot.key()), *slot.held) : unreadable_fingerprint);
-    held_.push_back({.disk_key = row.key, .key = Bytes(slot.key())});
+    page.held.push_back({.disk_key = row.key, .key = Bytes(slot.key())});
   }
-  sent_at_ = turn.now().steady;
-  const auto bytes_max = static_cast<std::uint32_t>(window_.bytes());
-  core_.send_for_repair(
-      peer_,
-      wire::Pull{.token = call_id_, .first = cursor_, .last = last_, .held = std::move(held), .bytes_max = bytes_max},
-      turn);
-  return true;
+  core_.send_for_repair(peer_,
+                        wire::Pull{.token = page.call_id,
+                                   .first = stripe.cursor,
+                                   .last = page.last,
+                                   .held = std::move(held),
+                                   .bytes_max = static_cast<std::uint32_t>(bytes_max)},
+                        turn);
+  stripe.page = std::move(page);
+  return {};
 }
 
-bool Pull::is_plausible(const wire::PullReply& reply) const {
+bool Pull::is_plausible(const wire::PullReply& reply, const Stripe& stripe) const {
   const auto is_sound = [this](const wire::PullReply::Copy& copy) {
     return is_valid_key(copy.key) && fits(copy.envelope, core_.placement.keyspace().merge);
   };
-  const auto is_held = [this](std::uint32_t position) { return position < held_.size(); };
-  return cursor_ < reply.next && reply.next <= last_ && reply.standing.placement == standing_.placement &&
+  const auto is_held = [&](std::uint32_t position) { return position < stripe.page->held.size(); };
+  return stripe.cursor < reply.next && reply.next <= stripe.page->last &&
+         reply.standing.placement == standing_.placement &&
          std::all_of(reply.copies.begin(), reply.copies.end(), is_sound) &&
          std::all_of(reply.absent.begin(), reply.absent.end(), is_held);
 }
 
-Result<std::optional<std::uint64_t>> Pull::on_reply(const wire::PullReply& reply, Turn& turn) {
-  using Cost = std::optional<std::uint64_t>;
-  if (!is_plausible(reply)) return Cost();
-  call_id_ = 0;
+Result<std::optional<Pull::Cost>> Pull::on_reply(const wire::PullReply& reply, std::size_t reply_bytes, Turn& turn) {
+  const auto stripe =
+      std::ranges::find_if(stripes_, [&](const Stripe& it) { return it.page && it.page->call_id == reply.token; });
+  ASSERT(stripe != stripes_.end());
+  if (!is_plausible(reply, *stripe)) return std::nullopt;
+  const Page page = *std::exchange(stripe->page, std::nullopt);
   standing_.sealed = std::min(standing_.sealed, reply.standing.sealed);
   standing_.complete = std::min(standing_.complete, reply.standing.complete);
   standing_.catching_up = standing_.catching_up || reply.standing.catching_up;
   // A complete copy holds no value that was deleted below the horizon. A copy that is behind takes
   // what it can get, and drops such values when it compares with a complete one.
   const bool is_trusted = core_.horizon.is_behind() || reply.standing.complete >= core_.horizon.known();
-  const auto compared = std::ranges::count_if(held_, [&](const Held& held) { return held.disk_key < reply.next; });
+  const auto compared = std::ranges::count_if(page.held, [&](const Held& held) { return held.disk_key < reply.next; });
   std::size_t bytes = static_cast<std::size_t>(compared) * look_cost_bytes;
   for (const wire::PullReply::Copy& copy : reply.copies) {
     bytes += copy.key.size() + copy.envelope.payload.size() + copy_cost_bytes;
-    if (!TRY(take(copy, is_trusted, turn))) return Cost();
+    if (!TRY(take(copy, is_trusted, turn))) return std::nullopt;
     if (core_.horizon.is_behind() && copy.envelope.is_state) TRY(drop_removed(copy, reply.standing, turn));
   }
-  if (core_.horizon.is_behind()) TRY(drop_purged(reply, turn));
-  // A page that the window has cut short counts as a whole window.
-  const bool is_cut = reply.next < core_.records.sums().begin_of(end_of_run());
-  if (is_cut) window_.arrived(window_.bytes(), turn.now().steady - sent_at_);
-  cursor_ = reply.next;
-  return Cost(bytes + bytes_read_);
+  if (core_.horizon.is_behind()) TRY(drop_purged(reply, page, turn));
+  const Duration round_trip = turn.now().steady - page.sent_at;
+  // A page that a limit has cut short counts as its whole share of the window.
+  if (reply.next < core_.records.sums().begin_of(end_of_run(*stripe))) {
+    window_.arrived(window_.bytes() / pages_, round_trip);
+    page_bytes_ = std::max({reply_bytes, page.held.size() * held_bytes, page_bytes_ - page_bytes_ / (pages_ + 1)});
+  }
+  stripe->cursor = reply.next;
+  return Cost{.bytes = bytes + page.bytes_read, .round_trip = round_trip};
 }
 
 // Returns false if the disk has no room for the copy, or if Mender must repair the key first.
@@ -198,11 +273,11 @@ Result<bool> Pull::take(const wire::PullReply::Copy& copy, bool is_trusted, Turn
 }
 
 // The peer holds every write up to `purged_to`. If it lacks a key, these writes were deleted.
-Result<void> Pull::drop_purged(const wire::PullReply& reply, Turn& turn) {
+Result<void> Pull::drop_purged(const wire::PullReply& reply, const Page& page, Turn& turn) {
   const causal::Hlc purged_to = std::min(reply.standing.complete, reply.standing.horizon);
   for (const std::uint32_t position : reply.absent) {
-    if (held_[position].disk_key >= reply.next) continue;
-    auto slot = TRY(core_.records.load(turn, held_[position].key));
+    if (page.held[position].disk_key >= reply.next) continue;
+    auto slot = TRY(core_.records.load(turn, page.held[position].key));
     if (!slot.held) continue;
     if (slot.held->stamp.hlc <= purged_to) {
       MARK(turn.recorder(), "ap.zombie_dropped");
@@ -211,7 +286,7 @@ Result<void> Pull::drop_purged(const wire::PullReply& reply, Turn& turn) {
       const auto rest = TRY(without_purged(*slot.held, purged_to, core_.placement.keyspace().merge));
       if (rest != *slot.held) core_.records.store(turn, slot, rest);
     }
-    core_.note_written(held_[position].key);
+    core_.note_written(page.held[position].key);
   }
   return {};
 }

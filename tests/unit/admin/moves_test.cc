@@ -194,5 +194,20 @@ TEST(Rebalance, ThatFailsHalfwayHasAnUnknownOutcome) {
   EXPECT_EQ(outcome_of(rebalance(grown(), {}, alter).error().code), Outcome::unknown);
 }
 
+TEST(TimeLeft, FollowsThePaceOfAllMovesAlsoWhenOneHasEnded) {
+  const auto at = [](int seconds) { return Time(std::chrono::seconds(seconds)); };
+  const auto filled = [](std::uint64_t percent, std::vector<NodeId> silent = {}) {
+    return Move{.keyspace = "k", .partition = "k/0", .from = {}, .to = {}, .filled_percent = percent, .silent = silent};
+  };
+  TimeLeft left;
+  EXPECT_EQ(left.describe({filled(0), filled(0)}, at(100)), "");
+  EXPECT_EQ(left.describe({filled(5), filled(0)}, at(101)), "");
+  EXPECT_EQ(left.describe({filled(50), filled(0)}, at(110)), ", about 30 s left");
+  EXPECT_EQ(left.describe({filled(50)}, at(130)), ", about 10 s left");
+  EXPECT_EQ(left.describe({filled(50, {NodeId(3)})}, at(900)), "");
+  EXPECT_EQ(left.describe({filled(75)}, at(920)), ", about 20 s left");
+  EXPECT_EQ(left.describe({filled(100)}, at(940)), "");
+}
+
 }  // namespace
 }  // namespace rift::admin::test
