@@ -4,17 +4,12 @@
 #include "lab.h"
 
 std::string transfer(const riftkv::Keyspace& bank, const std::string& from, const std::string& to, int amount) {
-  while (true) {
-    const auto payer = bank.get(from);
-    if (!payer.is_done()) return "try again later";
-    if (payer->number() < amount) return "not enough money";
-    // `sure` asks the cluster for the outcome of a commit whose response was lost.
-    const auto moved = bank.txn().if_unchanged(*payer).add(from, -amount).add(to, amount).commit({.sure = true});
-    if (moved.is_done()) return "paid";
-    if (moved.is_unknown()) return "unknown: look at the accounts before you retry";
-    if (moved.code() != riftkv::Code::condition_failed) return "try again later";
-    // Somebody else has changed the payer's account since the read. Begin again.
-  }
+  // The cluster checks the balance and moves the money in one step. `sure` asks it for the outcome
+  // of a commit whose response was lost.
+  const auto moved = bank.txn().if_at_least(from, amount).add(from, -amount).add(to, amount).commit({.sure = true});
+  if (moved.is_done()) return "paid";
+  if (moved.is_unknown()) return "unknown: look at the accounts before you retry";
+  return moved.code() == riftkv::Code::condition_failed ? "not enough money" : "try again later";
 }
 
 // A transaction reads all partitions at one instant. A scan could see half of a transfer.

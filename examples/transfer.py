@@ -9,20 +9,17 @@ import riftkv
 
 
 def transfer(bank: riftkv.Keyspace, source: str, target: str, amount: int) -> str:
-    while True:
-        try:
-            payer = bank.get(source)
-            if payer.number < amount:
-                return "not enough money"
-            # `sure` asks the cluster for the outcome of a commit whose response was lost.
-            bank.txn().if_unchanged(payer).add(source, -amount).add(target, amount).commit(sure=True)
-            return "paid"
-        except riftkv.ConditionFailed:
-            continue  # somebody else has changed the payer's account since the read
-        except riftkv.NotDone:
-            return "try again later"
-        except riftkv.Unknown:
-            return "unknown: look at the accounts before you retry"
+    try:
+        # The cluster checks the balance and moves the money in one step. `sure` asks it for the
+        # outcome of a commit whose response was lost.
+        bank.txn().if_at_least(source, amount).add(source, -amount).add(target, amount).commit(sure=True)
+        return "paid"
+    except riftkv.ConditionFailed:
+        return "not enough money"
+    except riftkv.NotDone:
+        return "try again later"
+    except riftkv.Unknown:
+        return "unknown: look at the accounts before you retry"
 
 
 def audit(bank: riftkv.Keyspace, *names: str) -> None:

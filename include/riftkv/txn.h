@@ -68,6 +68,12 @@ class [[nodiscard]] Txn {
   Txn& if_absent(std::string_view key);
   Txn& if_exists(std::string_view key);
   Txn& if_held(const Lock& lock);
+  // These compare the value as a number. An absent key counts as 0. All four are false for a value
+  // that is no 64-bit decimal integer.
+  Txn& if_less_than(std::string_view key, std::int64_t number);
+  Txn& if_at_most(std::string_view key, std::int64_t number);
+  Txn& if_greater_than(std::string_view key, std::int64_t number);
+  Txn& if_at_least(std::string_view key, std::int64_t number);
 
   Txn& get(std::string_view key);
   Txn& put(std::string_view key, std::string_view value, Duration ttl = {});

@@ -47,7 +47,7 @@ Result<void> validate_ttl(Duration ttl) {
 }
 
 Result<void> validate_condition(const Condition& condition) {
-  if (condition.kind > Condition::Kind::created) return fail(Code::invalid, "unknown condition");
+  if (condition.kind > Condition::Kind::at_least) return fail(Code::invalid, "unknown condition");
   return {};
 }
 
@@ -219,6 +219,12 @@ Result<void> validate_staleness(const Request& request) {
 bool has_write(const Operands& txn) {
   const auto writes = [](const Step& step) { return step.verb != Verb::get; };
   return std::ranges::any_of(txn.then_steps, writes) || std::ranges::any_of(txn.else_steps, writes);
+}
+
+bool compares_numbers(const Request& request) {
+  const auto is_on_number = [](const Condition& condition) { return condition.kind >= Condition::Kind::less_than; };
+  return is_on_number(request.condition) ||
+         (request.operands && std::ranges::any_of(request.operands->compares, is_on_number, &Compare::condition));
 }
 
 Result<void> validate(const Request& request) {

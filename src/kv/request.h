@@ -62,15 +62,33 @@ constexpr bool may_use_fallback(Verb verb, Level level, bool sloppy) {
 
 // The condition of a cas, of one comparison in a txn, or of a lock's keep-alive (its fence).
 struct Condition {
-  enum class Kind : std::uint8_t { none = 0, absent = 1, version = 2, value = 3, exists = 4, created = 5 };
+  enum class Kind : std::uint8_t {
+    none = 0,
+    absent = 1,
+    version = 2,
+    value = 3,
+    exists = 4,
+    created = 5,
+    // These compare the key's value with `number`. An absent key counts as 0, as in an increment.
+    // All four are false for a value that is no 64-bit decimal integer.
+    less_than = 6,
+    at_most = 7,
+    greater_than = 8,
+    at_least = 9,
+  };
   Kind kind = Kind::none;
   // Kind::version: the key's modify revision. Kind::created: its create revision, which is the
   // fence of a lock. Kind::absent, in a txn: unless 0, the key must not have been written at this
   // revision or later either (cp/apply/absence.h).
   std::uint64_t version = 0;
   Bytes value;  // Kind::value: the whole value expected
+  std::int64_t number = 0;
   friend bool operator==(const Condition&, const Condition&) = default;
 };
+
+inline Condition number_condition(Condition::Kind kind, std::int64_t number) {
+  return {.kind = kind, .version = 0, .value = {}, .number = number};
+}
 
 // Identifies a cp operation, so that it takes effect only once. Within the partition of its key,
 // (client, sequence) is unique for ever.
@@ -358,6 +376,9 @@ Response refuse(RequestId id, Code code, std::string why, std::string hint = {})
 // Checks everything that can be judged without the cluster map: sizes, verb, level, condition, op
 // id. The error holds the code and the reason of the refusal.
 Result<void> validate(const Request& request);
+
+// True if the request has a condition on a number, which earlier releases cannot read.
+bool compares_numbers(const Request& request);
 
 // The time that the request may take, counted from its arrival.
 Duration budget_of(const Request& request);

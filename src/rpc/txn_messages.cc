@@ -37,6 +37,18 @@ void fill(const Condition& condition, v1::Condition& message) {
     case Condition::Kind::created:
       message.set_created(condition.version);
       return;
+    case Condition::Kind::less_than:
+      message.set_less_than(condition.number);
+      return;
+    case Condition::Kind::at_most:
+      message.set_at_most(condition.number);
+      return;
+    case Condition::Kind::greater_than:
+      message.set_greater_than(condition.number);
+      return;
+    case Condition::Kind::at_least:
+      message.set_at_least(condition.number);
+      return;
   }
 }
 
@@ -56,6 +68,10 @@ Condition to_condition(v1::Condition& message) {
     condition.kind = Condition::Kind::created;
     condition.version = message.created();
   }
+  if (message.has_less_than()) return number_condition(Condition::Kind::less_than, message.less_than());
+  if (message.has_at_most()) return number_condition(Condition::Kind::at_most, message.at_most());
+  if (message.has_greater_than()) return number_condition(Condition::Kind::greater_than, message.greater_than());
+  if (message.has_at_least()) return number_condition(Condition::Kind::at_least, message.at_least());
   return condition;
 }
 

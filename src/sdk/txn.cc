@@ -118,6 +118,22 @@ Txn& Txn::if_held(const Lock& lock) {
   draft_->compare(held.key, {.kind = Kind::created, .version = lock.fence(), .value = {}});
   return *this;
 }
+Txn& Txn::if_less_than(std::string_view key, std::int64_t number) {
+  draft_->compare(key, rift::number_condition(Kind::less_than, number));
+  return *this;
+}
+Txn& Txn::if_at_most(std::string_view key, std::int64_t number) {
+  draft_->compare(key, rift::number_condition(Kind::at_most, number));
+  return *this;
+}
+Txn& Txn::if_greater_than(std::string_view key, std::int64_t number) {
+  draft_->compare(key, rift::number_condition(Kind::greater_than, number));
+  return *this;
+}
+Txn& Txn::if_at_least(std::string_view key, std::int64_t number) {
+  draft_->compare(key, rift::number_condition(Kind::at_least, number));
+  return *this;
+}
 
 Txn& Txn::get(std::string_view key) {
   draft_->operands.then_steps.push_back({.verb = Verb::get, .key = rift::Bytes(key)});

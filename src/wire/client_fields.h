@@ -27,6 +27,7 @@ void fields(auto& io, Is<Condition> auto& m) {
   io.enumeration(1, m.kind);
   io.scalar(2, m.version);
   io.bytes(3, m.value);
+  io.scalar(4, m.number);
 }
 
 void fields(auto& io, Is<Compare> auto& m) {

@@ -19,7 +19,7 @@ constexpr bool within(E value, E first, E last) {
 }
 
 constexpr bool is_valid(Verb v) { return within(v, Verb::get, Verb::remove) || is_internal(v); }
-constexpr bool is_valid(Condition::Kind v) { return within(v, Condition::Kind::none, Condition::Kind::created); }
+constexpr bool is_valid(Condition::Kind v) { return within(v, Condition::Kind::none, Condition::Kind::at_least); }
 constexpr bool is_valid(Event::Kind v) { return within(v, Event::Kind::put, Event::Kind::expired); }
 constexpr bool is_valid(Level v) { return within(v, Level::unspecified, Level::each_majority); }
 constexpr bool is_valid(Outcome v) { return within(v, Outcome::done, Outcome::unknown); }

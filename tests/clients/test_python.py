@@ -143,6 +143,26 @@ def test_a_failed_transaction_names_the_key_of_its_false_condition(client: riftk
         true().if_exists("missing").commit()
 
 
+@pytest.mark.parametrize("value, number", [
+    (None, 0), ("10", 10), ("-007", -7), (str(2**63 - 1), 2**63 - 1), (str(-2**63), -2**63),
+    ("", None), ("1.5", None), (" 1", None), ("+1", None), ("1_0", None), (str(2**63), None)])
+def test_a_transaction_compares_numbers(client: riftkv.Client, value: str | None, number: int | None) -> None:
+    bank = client.keyspace("bank")
+    bank.delete("number") if value is None else bank.put("number", value)
+    for other in (-2**63, -7, 0, 9, 10, 11, 2**63 - 1):
+        for name, order in ("less_than", int.__lt__), ("at_most", int.__le__), ("greater_than", int.__gt__), \
+                ("at_least", int.__ge__):
+            txn = getattr(bank.txn(), f"if_{name}")("number", other).get("number")
+            if number is not None and order(number, other):
+                txn.commit()
+                continue
+            with pytest.raises(ConditionFailed, match="on the key b'number'$"):
+                txn.commit()
+    for wrong in (None, "10", 1.5):
+        with pytest.raises(TypeError, match="pass an int"):
+            bank.txn().if_at_least("number", wrong)
+
+
 def test_a_transaction_tells_what_its_steps_have_left(client: riftkv.Client) -> None:
     done = client.keyspace("bank").txn().if_absent("t:a").add("t:a", -30).put("t:b", "x").get("t:b").delete("t:b").commit()
     assert [done.step(i).value_or(None) for i in range(4)] == [b"-30", b"x", b"x", None]

@@ -85,6 +85,19 @@ TEST_F(Sdk, ATransactionTellsWhatItsStepsHaveLeft) {
   EXPECT_EQ(txn.commit().code(), riftkv::Code::condition_failed);
 }
 
+TEST_F(Sdk, ATransactionComparesNumbers) {
+  const auto bank = open("bank");
+  bank.put("n:ten", "10").or_throw();
+  const auto holds = [](riftkv::Txn txn) { return txn.get("n:ten").commit().is_done(); };
+  for (const int number : {-10, 9, 10, 11}) {
+    EXPECT_EQ(holds(bank.txn().if_less_than("n:ten", number)), 10 < number);
+    EXPECT_EQ(holds(bank.txn().if_at_most("n:ten", number)), 10 <= number);
+    EXPECT_EQ(holds(bank.txn().if_greater_than("n:ten", number)), 10 > number);
+    EXPECT_EQ(holds(bank.txn().if_at_least("n:ten", number)), 10 >= number);
+  }
+  EXPECT_EQ(bank.txn().if_at_least("n:ten", 11).add("n:ten", -11).commit().error().current.at(0).number(), 10);
+}
+
 TEST_F(Sdk, ADeleteSaysWhetherThereWasSomethingWhereThatIsKnown) {
   const auto bank = open("bank");
   bank.put("d", "1").or_throw();

@@ -57,7 +57,8 @@ TEST(Transactions, StayStrictlySerializableInStorms) {
 // Five nodes, and three partitions with three replicas each. Clients are as far from the nodes as
 // the nodes are from each other.
 struct ShardedBank {
-  ShardedBank() {
+  explicit ShardedBank(std::uint64_t seed = 1, std::uint32_t protocol_of_n5 = wire::protocol_newest) : world(seed) {
+    cluster.node(NodeId(5)).set_protocol(protocol_of_n5);
     MUST(cluster.found());
     MUST(cluster.create_keyspace({.name = "bank", .mode = Mode::cp, .copies = 3, .partitions = 3}));
     MUST(storm::await_end_of_transactions(cluster));
@@ -103,8 +104,13 @@ struct ShardedBank {
     txn.operands->then_steps[0].delta = -1;
     return txn;
   }
+  static caller::Operation covered_transfer(const Bytes& from, const Bytes& to) {
+    caller::Operation txn = transfer(from, to);
+    txn.operands->compares = {{.key = from, .condition = number_condition(Condition::Kind::at_least, 1)}};
+    return txn;
+  }
 
-  World world{1};
+  World world;
   Cluster cluster{world, {}};
   topology::Keyspace keyspace;
   std::vector<std::unique_ptr<SimClient>> clients;
@@ -267,6 +273,53 @@ TEST(Transactions, StarveNobodyOnTenHotAccounts) {
     bank.world.run_for(1s);
     EXPECT_GE(std::ranges::min(done), 2) << testing::PrintToString(done);
     std::ranges::fill(done, 0);
+  }
+}
+
+// Six accounts hold three coins, so that most transfers find an empty account.
+TEST(Transactions, NeverOverdrawAnAccountThatTheyCompare) {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    ShardedBank bank(seed);
+    std::vector<Bytes> accounts(6);
+    for (std::size_t i = 0; i < accounts.size(); ++i) accounts[i] = bank.key_in(i % 3, i);
+    ASSERT_EQ(bank.call(bank.client(), {.verb = Verb::put, .key = accounts[0], .value = "3"}).outcome, Outcome::done);
+    std::map<bool, int> covered;
+    const std::function<void(SimClient&)> go_on = [&](SimClient& client) {
+      const std::size_t from = bank.world.random().below(6);
+      const Bytes& to = accounts[(from + 1 + bank.world.random().below(5)) % 6];
+      client.submit(bank.covered_transfer(accounts[from], to), [&](const caller::Completion& completion) {
+        bank.world.after(5ms, [&] { go_on(client); });
+        if (completion.response.outcome != Outcome::done) return;
+        const Results& results = *completion.response.results;
+        ++covered[results.succeeded];
+        if (!results.succeeded) return;
+        EXPECT_GE(std::stoi(results.items.at(0).value.to_string()), 0) << "seed " << seed;
+      });
+    };
+    for (int i = 0; i < 8; ++i) go_on(bank.client());
+    bank.world.run_for(500ms);
+    const NodeId leader = bank.leader(seed % 3);
+    bank.cluster.node(leader).crash(SimDisk::Crash::power_loss);
+    for (const auto& client : bank.clients) client->node_down(leader);
+    bank.world.run_for(5s);
+    const Response audit = bank.call(bank.client(), bank.on_each(Verb::txn, Verb::get, accounts));
+    ASSERT_EQ(audit.outcome, Outcome::done) << audit.why;
+    int total = 0;
+    for (const Item& item : audit.results->items) total += item.found ? std::abs(std::stoi(item.value.to_string())) : 0;
+    EXPECT_EQ(total, 3);
+    EXPECT_GT(std::min(covered[true], covered[false]), 50);
+  }
+}
+
+TEST(Transactions, CompareNoNumberUntilAllNodesCanReadTheCondition) {
+  ShardedBank bank(1, first_protocol_with(wire::Feature::number_conditions) - 1);
+  const Condition is_small = number_condition(Condition::Kind::less_than, 1);
+  for (const caller::Operation& operation :
+       {bank.covered_transfer(bank.key_in(0), bank.key_in(0, 1)), bank.covered_transfer(bank.key_in(0), bank.key_in(1)),
+        caller::Operation{.verb = Verb::cas, .key = bank.key_in(0), .condition = is_small}}) {
+    const Response refusal = bank.call(bank.client(NodeId(1)), operation);
+    EXPECT_EQ(refusal.outcome, Outcome::not_done);
+    EXPECT_EQ(refusal.why, "conditions on numbers need the current release on all nodes");
   }
 }
 

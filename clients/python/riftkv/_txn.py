@@ -1,6 +1,8 @@
 """Builds transactions and reads their answers, for both kinds of client."""
 from __future__ import annotations
 
+import operator
+import re
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from riftkv._caller import failure_of
@@ -14,6 +16,7 @@ if TYPE_CHECKING:
 OPERATIONS_MAX = 128
 BYTES_MAX = 2**20
 STEP_OVERHEAD_BYTES = 64  # as nodes count them
+ORDERS = {"less_than": operator.lt, "at_most": operator.le, "greater_than": operator.gt, "at_least": operator.ge}
 
 
 class Fence(Protocol):
@@ -31,6 +34,13 @@ def unchanged(seen: Item) -> kv.Condition:
     if not isinstance(seen, Item):
         raise TypeError(f"pass an Item returned by a read, not a {type(seen).__name__}")
     return kv.Condition(version=seen.version.revision) if seen.found else kv.Condition(absent=kv.Absent())
+
+
+def _integer(number: int) -> int:
+    """Protobuf would take None for a condition that is not set."""
+    if not isinstance(number, int):
+        raise TypeError(f"pass an int, not a {type(number).__name__}")
+    return number
 
 
 class Builder:
@@ -78,6 +88,22 @@ class Builder:
             raise NotDone("invalid", f"the lock belongs to another keyspace: {lock.keyspace}")
         return self._compare(lock.key, kv.Condition(created=lock.fence))
 
+    def if_less_than(self: Self, key: Data, number: int) -> Self:
+        """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
+        return self._compare(key, kv.Condition(less_than=_integer(number)))
+
+    def if_at_most(self: Self, key: Data, number: int) -> Self:
+        """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
+        return self._compare(key, kv.Condition(at_most=_integer(number)))
+
+    def if_greater_than(self: Self, key: Data, number: int) -> Self:
+        """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
+        return self._compare(key, kv.Condition(greater_than=_integer(number)))
+
+    def if_at_least(self: Self, key: Data, number: int) -> Self:
+        """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
+        return self._compare(key, kv.Condition(at_least=_integer(number)))
+
     def get(self: Self, key: Data) -> Self:
         return self._step(kv.Step(key=to_bytes(key), get=kv.GetOperation()))
 
@@ -122,8 +148,20 @@ def _items_of(txn: kv.TxnOperation, reply: kv.Reply) -> list[kv.Item]:
     return [placed[place] for place in range(len(steps))]
 
 
+def _number_in(item: kv.Item) -> int | None:
+    """Reads a value as nodes do, which is stricter than int()."""
+    if not item.found:
+        return 0
+    digits = re.fullmatch(rb"(-?)0*([0-9]{1,19})", item.value)
+    number = int(digits[1] + digits[2]) if digits else None
+    return number if number is not None and -2**63 <= number < 2**63 else None
+
+
 def _holds(condition: kv.Condition, item: kv.Item) -> bool:
     kind = condition.WhichOneof("kind")
+    if kind in ORDERS:
+        number = _number_in(item)
+        return number is not None and bool(ORDERS[kind](number, getattr(condition, kind)))
     if kind == "absent" or not item.found:
         return kind == "absent" and not item.found
     found = {"version": item.version.modify_revision, "created": item.version.create_revision, "value": item.value}

@@ -111,11 +111,12 @@ void add_txn(CLI::App& app, Context& context) {
   command->footer(
       "Pass one statement per argument, or one per line in a file or on standard input:\n"
       "  if KEY = VALUE | exists | absent | version N | created N        conditions (optional)\n"
+      "  if KEY < N | <= N | > N | >= N                                  on an integer; an absent key counts as 0\n"
       "  then put KEY VALUE [ttl 10s] | del KEY | get KEY | incr KEY N   runs if all conditions are true\n"
       "  else ...                                                        runs otherwise\n"
       "Put double quotes around a key or value with spaces; inside them, \\\" is a quote and \\\\ a backslash.\n"
       "At most 128 statements, or else 1,024 gets, which read one consistent state.\n"
-      "Example:  rift txn --ks bank 'if ann = 10' 'then put ann 0' 'then incr bob 10'");
+      "Example:  rift txn --ks bank 'if ann >= 10' 'then incr ann -10' 'then incr bob 10'");
   command->add_option("--ks", options->keyspace, "Keyspace")->required();
   command->add_option("statements", options->lines, "Statements (default: from standard input)");
   command->add_flag("--check", options->checks, "Exit with 2, not 0, if a condition is false; 'else' steps still run");

@@ -58,6 +58,14 @@ Result<Integer> number_of(const Statement& statement, const std::string& word) {
   return unclear(statement, "'" + word + "' is not a valid integer");
 }
 
+std::optional<Condition::Kind> order_named(std::string_view sign) {
+  if (sign == "<") return Condition::Kind::less_than;
+  if (sign == "<=") return Condition::Kind::at_most;
+  if (sign == ">") return Condition::Kind::greater_than;
+  if (sign == ">=") return Condition::Kind::at_least;
+  return std::nullopt;
+}
+
 Result<Compare> compare_of(const Statement& statement, const Words& words) {
   Compare compare;
   if (words.size() < 3) return unclear(statement, "expected a key and a condition");
@@ -74,8 +82,11 @@ Result<Compare> compare_of(const Statement& statement, const Words& words) {
   } else if (words.size() == 4 && (kind == "version" || kind == "created")) {
     condition.kind = kind == "version" ? Condition::Kind::version : Condition::Kind::created;
     condition.version = TRY(number_of<std::uint64_t>(statement, words[3]));
+  } else if (const auto order = order_named(kind); words.size() == 4 && order) {
+    condition = number_condition(*order, TRY(number_of<std::int64_t>(statement, words[3])));
   } else {
-    return unclear(statement, "the condition must be = VALUE, exists, absent, version N or created N");
+    return unclear(statement,
+                   "the condition must be = VALUE, < N, <= N, > N, >= N, exists, absent, version N or created N");
   }
   return compare;
 }

@@ -1,5 +1,6 @@
 // The checks before a command changes anything: of its fields, and of its condition.
 #include <algorithm>
+#include <compare>
 
 #include "cp/apply/execute.h"
 #include "kv/bulk.h"
@@ -47,6 +48,12 @@ bool is_txn_part(const Operands& operands) {
 bool is_txn(const Operands& operands) {
   const std::size_t steps = operands.then_steps.size() + operands.else_steps.size();
   return steps > 0 && steps + operands.compares.size() <= limits::txn_operations_max && is_txn_part(operands);
+}
+
+// A value that is no number is neither less, equal nor greater.
+std::partial_ordering order_of(const std::optional<wire::CpValue>& value, std::int64_t other) {
+  const auto number = number_of(value);
+  return number ? *number <=> other : std::partial_ordering::unordered;
 }
 
 }  // namespace
@@ -111,6 +118,14 @@ bool holds(const Condition& condition, const std::optional<wire::CpValue>& old) 
       return exists;
     case Condition::Kind::created:
       return exists && old->create_revision.value() == condition.version;
+    case Condition::Kind::less_than:
+      return order_of(old, condition.number) < 0;
+    case Condition::Kind::at_most:
+      return order_of(old, condition.number) <= 0;
+    case Condition::Kind::greater_than:
+      return order_of(old, condition.number) > 0;
+    case Condition::Kind::at_least:
+      return order_of(old, condition.number) >= 0;
   }
   return false;
 }

@@ -85,8 +85,12 @@ Applied condition_failed(const std::optional<wire::CpValue>& old, std::string_vi
   return result;
 }
 
+std::optional<std::int64_t> number_of(const std::optional<wire::CpValue>& value) {
+  return is_live(value) ? number_in(value->value) : 0;
+}
+
 std::optional<std::int64_t> incremented(const std::optional<wire::CpValue>& old, std::int64_t delta) {
-  const auto number = is_live(old) ? number_in(old->value) : 0;
+  const auto number = number_of(old);
   std::int64_t sum = 0;
   if (!number || __builtin_add_overflow(*number, delta, &sum)) return std::nullopt;
   return sum;

@@ -41,8 +41,9 @@ inline bool is_locked(const std::optional<wire::CpValue>& value) { return is_liv
 constexpr std::string_view why_locked =
     "the key is a lock; it cannot be changed until its holder releases it or its lease expires";
 
-// Returns the new number; an absent key counts as 0. Nothing: the value is no number, or the sum
-// does not fit.
+// An absent key counts as 0. Nothing: the value is no number.
+std::optional<std::int64_t> number_of(const std::optional<wire::CpValue>& value);
+// Returns the new number. Nothing: the value is no number, or the sum does not fit.
 std::optional<std::int64_t> incremented(const std::optional<wire::CpValue>& old, std::int64_t delta);
 std::string_view why_not_incremented(const std::optional<wire::CpValue>& old);
 

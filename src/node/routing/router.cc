@@ -170,6 +170,11 @@ void Router::route(Origin origin, Request request) {
                             refuse(request.id, Code::not_ready,
                                    "large collections and TTLs above 366 days need the current release on all nodes",
                                    "upgrade and start every node"));
+  if (!demands(wire::Feature::number_conditions) && !request.forwarded && request.verb != Verb::two_phase &&
+      compares_numbers(request))
+    return requests_.answer(
+        origin, refuse(request.id, Code::not_ready, "conditions on numbers need the current release on all nodes",
+                       "upgrade and start every node"));
   const auto placed = partition_of(keyspace, request);
   // The client, or the forwarding node, has placed the key by its own map. If this map disagrees,
   // the keyspace was dropped and created again, and one of the two maps is old. A client that

@@ -16,6 +16,17 @@ std::string refusal(const std::vector<Statement>& statements) {
   return txn ? "" : txn.error().detail;
 }
 
+TEST(TxnText, ReadsConditionsOnNumbers) {
+  using Kind = Condition::Kind;
+  EXPECT_EQ(MUST(parse_txn({{"if a < -1"}, {"if a <= 2"}, {"if a > 3"}, {"if a >= 4"}})).compares,
+            (std::vector<Compare>{{Bytes("a"), number_condition(Kind::less_than, -1)},
+                                  {Bytes("a"), number_condition(Kind::at_most, 2)},
+                                  {Bytes("a"), number_condition(Kind::greater_than, 3)},
+                                  {Bytes("a"), number_condition(Kind::at_least, 4)}}));
+  for (const char* wrong : {"if a >= 1.5", "if a >= ten", "if a >= 9223372036854775808", "if a >=", "if a => 1"})
+    EXPECT_FALSE(parse_txn({{wrong}}).has_value()) << wrong;
+}
+
 TEST(TxnText, ReadsConditionsAndSteps) {
   const TxnRequest txn = MUST(parse_txn({{"# moves money"},
                                          {""},

@@ -63,9 +63,18 @@ class Model {
 
  private:
   static Duration expiry(Duration time, Duration ttl) { return ttl > Duration::zero() ? time + ttl : Duration(); }
+  static bool holds_for_number(const std::string& value, const Condition& condition) {
+    if (value.find_first_not_of("-0123456789") != std::string::npos) return false;
+    const std::int64_t number = std::stoll(value);
+    if (condition.kind == Condition::Kind::less_than) return number < condition.number;
+    if (condition.kind == Condition::Kind::at_most) return number <= condition.number;
+    if (condition.kind == Condition::Kind::greater_than) return number > condition.number;
+    return number >= condition.number;
+  }
   bool holds(const std::string& key, const Condition& condition) {
     const Record& r = keys_[key];
     if (condition.kind == Condition::Kind::absent) return !r.live;
+    if (condition.kind >= Condition::Kind::less_than) return holds_for_number(r.live ? r.value : "0", condition);
     if (!r.live) return false;
     if (condition.kind == Condition::Kind::version) return r.modified == condition.version;
     if (condition.kind == Condition::Kind::created) return r.created == condition.version;
@@ -232,9 +241,10 @@ struct Generator {
   std::string value() { return rng.chance(0.5) ? std::to_string(rng.below(4)) : "text"; }
   Duration ttl() { return rng.chance(0.3) ? Duration(seconds(rng.between(1, 5))) : Duration(); }
   Condition condition() {
-    return Condition{.kind = static_cast<Condition::Kind>(rng.between(1, 5)),
+    return Condition{.kind = static_cast<Condition::Kind>(rng.between(1, 9)),
                      .version = revision - std::min(revision, rng.below(4)),
-                     .value = Bytes(value())};
+                     .value = Bytes(value()),
+                     .number = static_cast<std::int64_t>(rng.below(6)) - 2};
   }
   Step step() {
     constexpr Verb verbs[] = {Verb::get, Verb::put, Verb::put, Verb::del, Verb::increment};

@@ -88,18 +88,26 @@ class CompareAndSetOperation(_message.Message):
     def __init__(self, condition: _Optional[_Union[Condition, _Mapping]] = ..., value: _Optional[bytes] = ..., ttl_ms: _Optional[int] = ...) -> None: ...
 
 class Condition(_message.Message):
-    __slots__ = ["absent", "created", "exists", "value", "version"]
+    __slots__ = ["absent", "at_least", "at_most", "created", "exists", "greater_than", "less_than", "value", "version"]
     ABSENT_FIELD_NUMBER: _ClassVar[int]
+    AT_LEAST_FIELD_NUMBER: _ClassVar[int]
+    AT_MOST_FIELD_NUMBER: _ClassVar[int]
     CREATED_FIELD_NUMBER: _ClassVar[int]
     EXISTS_FIELD_NUMBER: _ClassVar[int]
+    GREATER_THAN_FIELD_NUMBER: _ClassVar[int]
+    LESS_THAN_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     absent: Absent
+    at_least: int
+    at_most: int
     created: int
     exists: Exists
+    greater_than: int
+    less_than: int
     value: bytes
     version: int
-    def __init__(self, absent: _Optional[_Union[Absent, _Mapping]] = ..., version: _Optional[int] = ..., value: _Optional[bytes] = ..., exists: _Optional[_Union[Exists, _Mapping]] = ..., created: _Optional[int] = ...) -> None: ...
+    def __init__(self, absent: _Optional[_Union[Absent, _Mapping]] = ..., version: _Optional[int] = ..., value: _Optional[bytes] = ..., exists: _Optional[_Union[Exists, _Mapping]] = ..., created: _Optional[int] = ..., less_than: _Optional[int] = ..., at_most: _Optional[int] = ..., greater_than: _Optional[int] = ..., at_least: _Optional[int] = ...) -> None: ...
 
 class DeleteOperation(_message.Message):
     __slots__ = []
