@@ -10,7 +10,7 @@ list(REMOVE_ITEM riftkv_sources "${riftkv_top}/src/client/admin.cc")
 foreach(file
     base/address base/assert base/coding base/hash base/ids base/node_list base/outcome base/rng base/text base/utf8
     topology/catalog topology/owners topology/partitioner topology/moves topology/verify topology/durability topology/address
-    topology/regions
+    topology/regions topology/region_copies
     kv/bulk kv/map_age kv/position kv/request kv/request_id kv/retry kv/token kv/weight
     history/history history/json history/record history/text history/txn history/writer
     rpc/catalog rpc/keepalive rpc/kv_replies rpc/kv_requests rpc/loop rpc/tls

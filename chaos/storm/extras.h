@@ -25,7 +25,8 @@ enum class Extra : std::uint8_t {
   rolling,  // nodes stop whenever that is said to be safe
   regions,
   transactions,
-  outages,  // faults that stay, and the procedures of the guides
+  outages,    // faults that stay, and the procedures of the guides
+  residency,  // the same, with replicas per region
 };
 
 struct ExtraSwitch {
@@ -50,6 +51,7 @@ constexpr ExtraSwitch extra_switches[] = {
     {Extra::regions, "regions", false},
     {Extra::transactions, "transactions", false},
     {Extra::outages, "outages", false},
+    {Extra::residency, "residency", false},
 };
 
 // Whether the Mover changes the members, and not the storm.
@@ -57,7 +59,7 @@ constexpr bool has_mover(std::optional<Extra> extra) { return extra == Extra::mi
 // Whether the storm starts with this extra, on a healthy cluster, before the everyday faults.
 constexpr bool opens_the_storm(Extra extra) {
   return extra != Extra::expiries && extra != Extra::open_questions && !has_mover(extra) && extra != Extra::rolling &&
-         extra != Extra::transactions && extra != Extra::outages;
+         extra != Extra::transactions && extra != Extra::outages && extra != Extra::residency;
 }
 // Whether this extra needs nodes that own nothing of the ap keyspace, or a majority of the nodes
 // that remains connected while most owners of one keyspace are cut off.

@@ -16,7 +16,7 @@ Result<void> play_scenario(Run& run) {
   if (extra == Extra::rolling) return play_rolling(run);
   if (extra == Extra::regions) return play_regional(run);
   if (extra == Extra::transactions) return play_transactions(run);
-  if (extra == Extra::outages) return play_outages(run);
+  if (extra == Extra::outages || extra == Extra::residency) return play_outages(run);
   return play_everyday(run);
 }
 

@@ -16,6 +16,7 @@
 #include "health/symptoms.h"
 #include "kv/health_limits.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 
 namespace rift::admin {
 namespace {
@@ -204,13 +205,14 @@ void examine_replica_count(Examination& it, const topology::Keyspace& keyspace) 
   for (const topology::Partition& partition : keyspace.partitions)
     fewest = std::min(fewest, std::max(partition.owners.size(), partition.next_owners.size()));
   if (fewest == keyspace.copies) return;
-  const std::size_t nodes = topology::active_members(it.survey.catalog).size();
+  const topology::RegionCopies possible = topology::reduced_to_members(it.survey.catalog, keyspace.region_copies);
+  const std::size_t nodes = possible.empty() ? topology::active_members(it.survey.catalog).size() : total_of(possible);
   it.report(Severity::warning,
             fmt::format("a partition of {} has only {} of {} replicas", keyspace.name, fewest, keyspace.copies),
             nodes >= keyspace.copies
                 ? "rift keyspace rebalance " + keyspace.name
                 : fmt::format("add nodes, or rift keyspace alter {} --replication-factor {}; then rebalance",
-                              keyspace.name, nodes));
+                              keyspace.name, possible.empty() ? std::to_string(nodes) : to_string(possible)));
 }
 
 void examine_data(Examination it) {
@@ -223,7 +225,8 @@ void examine_data(Examination it) {
     if (!name.starts_with('_')) examine_replica_count(it, keyspace);
     if (keyspace.copies == 1 && it.survey.catalog.members.size() >= 3 && !name.starts_with('_'))
       it.report(Severity::warning, name + " has only one replica",
-                fmt::format("rift keyspace alter {} --replication-factor 3", name));
+                fmt::format("rift keyspace alter {} --replication-factor {}", name,
+                            keyspace.region_copies.empty() ? "3" : "REGION=N,..."));
   }
   it.otherwise(fmt::format("all replicas of {} have caught up", counted(it.survey.groups.size(), "partition")));
 }

@@ -11,6 +11,7 @@
 #include "base/node_list.h"
 #include "health/replica_state.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::admin {
@@ -169,6 +170,9 @@ void note_fallback_writes(const Survey& survey, const Group& group, LossPlan& pl
 std::string restore_advice(const Survey& survey, const Group& group, const GroupReports& reports) {
   const Nodes active = topology::active_members(survey.catalog);
   const std::size_t left = active.size() - reports.count_lost(active);
+  if (const auto& shares = survey.catalog.find(group.keyspace)->region_copies; !shares.empty())
+    return fmt::format("rebalance once the regions have nodes for {}, or give {} other replicas per region",
+                       to_string(shares), group.keyspace);
   if (topology::has_regions(survey.catalog) && left < survey.catalog.find(group.keyspace)->copies)
     return fmt::format("add nodes and rebalance, or run `rift keyspace alter {} --replication-factor {}`",
                        group.keyspace, left);
@@ -241,8 +245,8 @@ Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
   if (best.replica == nullptr || !holds(group.owners, best.node)) reports.expect_all_members();
   if (best.replica == nullptr) {
     plan.consequences.push_back(
-        fmt::format("{}: no reachable node has a replica{}; unless a replica returns, the data is lost and you can "
-                    "drop the keyspace",
+        fmt::format("{}: no reachable node has a replica{}; if one returns without a quorum, run this recovery again; "
+                    "unless a replica returns, the data is lost and you can drop the keyspace",
                     group.name, reports.aside()));
     return {};
   }

@@ -11,6 +11,7 @@
 #include "health/levels.h"
 #include "health/tolerance.h"
 #include "topology/moves.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::admin {
@@ -132,6 +133,7 @@ class RegionExamination {
   std::vector<std::string> regions_with(const Keyspace& keyspace, std::size_t count) const {
     std::vector<std::string> names;
     for (const auto& [region, nodes] : regions_) {
+      if (!topology::may_store(map_, keyspace, nodes.front())) continue;  // on purpose
       std::size_t fewest = nodes.size();
       for (const topology::Partition& partition : keyspace.partitions)
         fewest = std::min(fewest, topology::by_region(map_, final_owners(partition))[region].size());
@@ -142,14 +144,18 @@ class RegionExamination {
 
   void report_local_replicas(const Keyspace& keyspace, const Keyspace& rebalanced) {
     if (!health::has_default_level(keyspace, Level::local_majority)) return;
-    constexpr std::size_t advised = 3;
-    const bool has_nodes = std::ranges::all_of(regions_, [](const auto& it) { return it.second.size() >= advised; });
+    constexpr std::uint32_t advised = 3;
+    const bool has_nodes = std::ranges::all_of(regions_, [&](const auto& it) {
+      return it.second.size() >= advised || !topology::may_store(map_, keyspace, it.second.front());
+    });
     const std::string rebalance = "rift keyspace rebalance " + keyspace.name;
-    const std::size_t copies = advised * regions_.size();
-    const std::string more = (has_nodes ? "" : "run three nodes in each region, then ") +
-                             (keyspace.copies == copies ? rebalance
-                                                        : fmt::format("rift keyspace alter {} --replication-factor {}",
-                                                                      keyspace.name, copies));
+    topology::RegionCopies shares = keyspace.region_copies;
+    for (topology::RegionShare& share : shares) share.copies = share.copies == 0 ? 0 : std::max(share.copies, advised);
+    const std::size_t copies = shares.empty() ? advised * regions_.size() : total_of(shares);
+    const std::string alter = fmt::format("rift keyspace alter {} --replication-factor {}", keyspace.name,
+                                          shares.empty() ? std::to_string(copies) : to_string(shares));
+    const std::string more =
+        (has_nodes ? "" : "run three nodes in each region, then ") + (keyspace.copies == copies ? rebalance : alter);
     const bool fills_all = regions_with(rebalanced, 0).empty();
     if (const auto none = regions_with(keyspace, 0); !none.empty())
       report(fmt::format("partitions of {} have no replica in {}, so LOCAL_MAJORITY fails there", keyspace.name,

@@ -52,6 +52,9 @@ class RegionLoss {
                          needs_all_regions(keyspace_.read) ? " --read majority" : "",
                          needs_all_regions(keyspace_.write) ? " --write majority" : "");
     if (survives_as_placed(rebalanced)) return "rift keyspace rebalance " + keyspace_.name;
+    if (!keyspace_.region_copies.empty())
+      return "unless that is intended, give three regions less than half of the replicas each: " + alter +
+             " --replication-factor REGION=N,...";
     if (regions_left_.size() < 2 && keyspace_.copies > 1)
       return "add a node in a third region, so that a majority survives: rift members add ADDRESS --rebalance, "
              "or rift invite and rift join --region";

@@ -6,6 +6,7 @@
 #include "causal/clock.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 
 namespace rift::ap {
 namespace {
@@ -81,6 +82,8 @@ bool Placement::may_speak(NodeId node) const {
   return owns(node) || topology::may_keep_copies(*view_->catalog, *keyspace_, *partition_, node);
 }
 
+bool Placement::may_store(NodeId node) const { return topology::may_store(*view_->catalog, *keyspace_, node); }
+
 bool Placement::has_younger_disk() const {
   const topology::Member* member = view_->catalog->member(self());
   return member != nullptr && id_ < member->first_partition;
@@ -115,7 +118,7 @@ std::vector<NodeId> Placement::fallbacks_beside(const std::vector<NodeId>& nodes
   std::vector<NodeId> chosen;
   for (std::size_t i = 0; i < members.size() && chosen.size() < most; ++i) {
     const NodeId node = members[(id_.value() + i) % members.size()];
-    if (reaches(node) && !holds(nodes, node)) chosen.push_back(node);
+    if (reaches(node) && !holds(nodes, node) && may_store(node)) chosen.push_back(node);
   }
   return chosen;
 }

@@ -25,6 +25,7 @@ class Placement {
   // This node is an owner or may be a fallback replica. If not, the members below keep the values
   // of the last view in which it was. Do not call them before there was one.
   bool serves() const { return owner_ || is_fallback_; }
+  bool may_store(NodeId node) const;  // false in a region that is to keep nothing of the keyspace
 
   NodeId self() const { return view_->self; }
   MapEpoch epoch() const { return view_->catalog->epoch; }

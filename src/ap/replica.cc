@@ -238,7 +238,9 @@ Result<void> ApReplica::submit_gathered(Turn& turn) {
 std::optional<Response> ApReplica::refuse_as_fallback(const Request& request) const {
   const Placement& placement = core_.placement;
   if (placement.owner() && !placement.joins(core_.self())) return std::nullopt;
-  if (placement.serves() && may_use_fallback(request.verb, request.level, placement.sloppy())) return std::nullopt;
+  if (placement.serves() && may_use_fallback(request.verb, request.level, placement.sloppy()) &&
+      placement.may_store(core_.self()))
+    return std::nullopt;
   return refuse(request.id, Code::wrong_node, "this node is not a replica of the key",
                 "refresh the cluster map and retry");
 }

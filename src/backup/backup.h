@@ -32,11 +32,14 @@ Result<void> verify(const std::string& folder, const std::vector<SavedKeyspace>&
 
 struct RestoreOptions {
   std::string folder;
-  std::uint32_t number = 0;              // 0: the newest
-  std::vector<std::string> keyspaces{};  // empty: all of them, and the users
-  std::string new_name{};                // for the only keyspace
-  std::uint32_t copies = 0;              // 0: as many as it had
-  bool skips_existing = false;           // instead of refusing because a keyspace exists
+  std::uint32_t number = 0;                // 0: the newest
+  std::vector<std::string> keyspaces{};    // empty: all of them, and the users
+  std::string new_name{};                  // for the only keyspace
+  std::uint32_t copies = 0;                // 0: as many as it had
+  topology::RegionCopies region_copies{};  // instead of `copies`
+  bool allows_any_region = false;          // for keyspaces that had replicas per region
+  std::uint32_t partitions = 0;            // for the only keyspace; 0: as many as it had
+  bool skips_existing = false;             // instead of refusing because a keyspace exists
 };
 // Each keyspace is created closed, filled, compared with the backup by hash, and then opened. One
 // that an interrupted restore has left is filled anew. Any other of the same name is never touched.

@@ -39,7 +39,8 @@ topology::KeyspaceSpec spec_of(const topology::Keyspace& keyspace) {
           .merge = keyspace.merge,
           .grace = keyspace.grace,
           .redis_db = keyspace.redis_db,
-          .leader_region = keyspace.leader_region};
+          .leader_region = keyspace.leader_region,
+          .region_copies = keyspace.region_copies};
 }
 
 Result<std::vector<const topology::Keyspace*>> choose_keyspaces(const topology::Catalog& catalog,

@@ -10,6 +10,7 @@
 
 #include "base/hash.h"
 #include "base/text_file.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::backup {
@@ -76,6 +77,8 @@ SavedKeyspace to_keyspace(const json& given) {
                                   .merge = given.at("merge"),
                                   .grace = given.at("grace")}};
   keyspace.spec.leader_region = given.value("leader_region", "");
+  for (const json& share : given.value("region_copies", json::array()))
+    keyspace.spec.region_copies.push_back({.region = share.at("region"), .copies = share.at("copies")});
   if (!given.at("redis_db").is_null()) keyspace.spec.redis_db = given.at("redis_db").get<std::uint32_t>();
   for (const json& partition : given.at("partitions")) keyspace.partitions.push_back(to_partition(partition));
   for (const json& node : given.value("unread", json::array())) keyspace.unread.emplace_back(node.get<std::uint32_t>());
@@ -98,6 +101,8 @@ Result<void> check_names(const Manifest& manifest) {
     if (const std::string& region = keyspace.spec.leader_region;
         !region.empty() && !topology::check_region_name(region))
       return fail(Code::corruption, "it contains an invalid region name");
+    if (const auto& shares = keyspace.spec.region_copies; !shares.empty() && !topology::check_region_copies(shares))
+      return fail(Code::corruption, "it contains invalid replicas per region");
     for (const SavedPartition& partition : keyspace.partitions) {
       for (const Layer& layer : partition.layers) {
         if (layer.path != fmt::format("{}/{}.layer", layer.path.substr(0, layer.path.find_first_not_of("0123456789")),
@@ -144,6 +149,8 @@ std::string to_text(const Manifest& manifest) {
   for (const SavedKeyspace& keyspace : manifest.keyspaces) {
     json one = to_json(keyspace.spec);
     if (!keyspace.spec.leader_region.empty()) one["leader_region"] = keyspace.spec.leader_region;
+    for (const auto& [region, copies] : keyspace.spec.region_copies)
+      one["region_copies"].push_back({{"region", region}, {"copies", copies}});
     for (const SavedPartition& partition : keyspace.partitions) one["partitions"].push_back(to_json(partition));
     for (const NodeId node : keyspace.unread) one["unread"].push_back(node.value());
     made["keyspaces"].push_back(std::move(one));

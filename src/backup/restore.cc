@@ -12,6 +12,7 @@
 #include "backup/remote_nodes.h"
 #include "base/steady.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::backup {
@@ -87,6 +88,21 @@ Result<void> skip_existing(Manifest& manifest, const topology::Catalog& catalog,
   return {};
 }
 
+// A plain number must not bring data into a region unasked.
+Result<void> set_replicas(topology::KeyspaceSpec& spec, const RestoreOptions& options) {
+  if (options.allows_any_region) spec.region_copies.clear();
+  if (options.copies != 0 && !spec.region_copies.empty()) {
+    return fail(Code::invalid, fmt::format("{} has replicas per region ({}). Give a number for each region, or add "
+                                           "--any-region to allow its data in all of them",
+                                           spec.name, topology::to_string(spec.region_copies)));
+  }
+  if (options.copies != 0) spec.copies = options.copies;
+  if (options.region_copies.empty()) return {};
+  spec.region_copies = options.region_copies;
+  spec.copies = topology::total_of(options.region_copies);
+  return {};
+}
+
 // Returns the manifest of what is to be restored, as it is to be.
 Result<Manifest> select(Manifest manifest, const RestoreOptions& options, const Inventory& inventory) {
   for (const std::string& name : options.keyspaces) {
@@ -106,11 +122,14 @@ Result<Manifest> select(Manifest manifest, const RestoreOptions& options, const 
   if (!options.keyspaces.empty() || !options.new_name.empty()) manifest.users.clear();
   if (!options.new_name.empty() && manifest.keyspaces.size() != 1)
     return fail(Code::invalid, "--as renames a single keyspace; choose it with --ks");
+  if (options.partitions != 0 && manifest.keyspaces.size() != 1)
+    return fail(Code::invalid, "--partitions applies to a single keyspace; choose it with --ks");
   for (SavedKeyspace& saved : manifest.keyspaces) {
     topology::KeyspaceSpec& spec = saved.spec;
     if (!options.new_name.empty()) spec.name = options.new_name;
     if (!options.new_name.empty()) spec.redis_db.reset();
-    if (options.copies != 0) spec.copies = options.copies;
+    TRY(set_replicas(spec, options));
+    if (options.partitions != 0) spec.partitions = options.partitions;
     spec.is_restoring = true;
     for (const SavedPartition& partition : saved.partitions) {
       const auto era = static_cast<std::uint32_t>(partition.revision.value() / topology::revisions_per_era);
@@ -125,7 +144,13 @@ void adapt_to_regions(topology::KeyspaceSpec& spec, const topology::Catalog& cat
   if ((is_regional(spec.read) || is_regional(spec.write)) && !topology::has_regions(catalog))
     reporter.warn(spec.name + " keeps its regional default level, which means MAJORITY until this cluster has regions");
   const auto regions = topology::by_region(catalog, topology::active_members(catalog));
-  if (spec.leader_region.empty() || regions.contains(spec.leader_region)) return;
+  if (spec.leader_region.empty()) return;
+  if (!spec.region_copies.empty() && topology::copies_in(spec.region_copies, spec.leader_region) == 0) {
+    reporter.warn(
+        fmt::format("{} gets no leader region, because it has no replica in {}", spec.name, spec.leader_region));
+    return spec.leader_region.clear();
+  }
+  if (regions.contains(spec.leader_region)) return;
   reporter.warn(
       fmt::format("{} gets no leader region, because this cluster has no region {}", spec.name, spec.leader_region));
   spec.leader_region.clear();
@@ -214,10 +239,10 @@ Result<void> restore_keyspace(Client& client, AdminClient& admin, const std::str
     TRY(admin.drop_keyspace(name, /*only_if_restoring=*/true));
   const topology::Catalog catalog = TRY(admin.create_keyspace(saved.spec));
   const topology::Keyspace* keyspace = catalog.find(name);
-  if (keyspace == nullptr || !keyspace->is_restoring) {
+  if (keyspace == nullptr || !keyspace->is_restoring || keyspace->region_copies != saved.spec.region_copies) {
     TRY(admin.drop_keyspace(name));
     return fail(Code::unsupported,
-                "this node runs an earlier release, which cannot restore backups; upgrade all nodes first");
+                "this node runs an earlier release, which cannot restore this backup; upgrade all nodes first");
   }
   if (keyspace->mode == Mode::ap) TRY(await_owners(catalog, *keyspace));
   RemoteNodes nodes(client);

@@ -9,6 +9,7 @@
 #include "base/slow_line.h"
 #include "kv/request_id.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 
 namespace rift::caller {
 namespace {
@@ -524,7 +525,7 @@ std::vector<NodeId> Caller::nodes_for(const Open& open, const topology::Keyspace
   std::vector<NodeId> members = topology::active_members(*catalog());
   router_.region().put_first(members);
   for (const NodeId node : members) {
-    if (!holds(placed.owners, node)) nodes.push_back(node);
+    if (!holds(placed.owners, node) && topology::may_store(*catalog(), keyspace, node)) nodes.push_back(node);
   }
   return nodes;
 }

@@ -8,6 +8,7 @@
 #include "health/levels.h"
 #include "health/quorum.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::health {
@@ -62,6 +63,8 @@ std::optional<Outage> outage_between(const Survey& survey, const Group& group, c
   for (const auto& [through, reply] : survey.nodes) {
     if (!reply || through == stopped || !topology::is_active(after.map, through)) continue;
     for (const Level level : {keyspace.read, write_level_of(keyspace)}) {
+      // The operator has kept the keyspace out of this region on purpose.
+      if (level == Level::local_majority && !topology::may_store(after.map, keyspace, through)) continue;
       const auto unmet = unmet_quorum(survey, after, level, through);
       if (!unmet || unmet_quorum(survey, before, level, through)) continue;
       return Outage{.keyspace = group.keyspace, .partition = group.name, .why = describe_unmet(*unmet, level, through)};

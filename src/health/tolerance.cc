@@ -121,6 +121,7 @@ std::string describe_regions(const Survey& survey, const topology::Keyspace& key
   std::vector<std::string> each;
   for (const auto& [region, margin] : regional_margins_of(survey, keyspace))
     each.push_back(margin < 0 ? "QUORUM LOST in " + region : fmt::format("{} in {}", margin, region));
+  if (each.empty()) return {};
   return fmt::format("; failures tolerated at regional levels: {}", fmt::join(each, ", "));
 }
 
@@ -139,6 +140,7 @@ Margins margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
 
 std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, const topology::Keyspace& keyspace) {
   std::map<std::string, std::ptrdiff_t> margins;
+  std::vector<std::string> unfilled;  // a move brings their first replica, so they do not serve yet
   for (const Group& group : survey.groups) {
     if (group.keyspace != keyspace.name) continue;
     Losses lost = unresolved_losses(survey, group);
@@ -146,6 +148,7 @@ std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, 
     auto present = topology::by_region(survey.catalog, sets.front());
     for (const std::vector<NodeId>& replicas : sets) {
       for (const auto& [region, nodes] : topology::by_region(survey.catalog, replicas)) {
+        if (present[region].empty()) unfilled.push_back(region);
         std::ptrdiff_t spare = tolerance_of(survey, group, nodes, lost, region).spare;
         if (spare >= 0 && nodes != present[region] && !are_on_one_side(survey, group, present[region], nodes, region))
           spare = -1;
@@ -155,6 +158,7 @@ std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, 
       lost.clear();
     }
   }
+  for (const std::string& region : unfilled) margins.erase(region);
   return margins;
 }
 

@@ -26,6 +26,7 @@ void fill(const topology::KeyspaceSpec& spec, v1::CreateKeyspaceRequest& message
   message.set_restoring(spec.is_restoring);
   message.set_era_min(spec.era_min);
   message.set_leader_region(spec.leader_region);
+  for (const topology::RegionShare& share : spec.region_copies) fill(share, *message.add_region_copies());
   if (spec.redis_db) message.set_redis_db(*spec.redis_db);
 }
 
@@ -46,6 +47,7 @@ Result<topology::KeyspaceSpec> to_keyspace_spec(const v1::CreateKeyspaceRequest&
   spec.is_restoring = message.restoring();
   spec.era_min = message.era_min();
   spec.leader_region = message.leader_region();
+  for (const auto& share : message.region_copies()) spec.region_copies.push_back({share.region(), share.copies()});
   if (message.has_redis_db()) spec.redis_db = message.redis_db();
   return spec;
 }
@@ -60,6 +62,8 @@ void fill(const topology::KeyspaceAlteration& change, v1::AlterKeyspaceRequest& 
   message.set_drops_redis_db(change.drops_redis_db);
   message.set_ends_restore(change.ends_restore);
   if (change.leader_region) message.set_leader_region(*change.leader_region);
+  for (const topology::RegionShare& share : change.region_copies) fill(share, *message.add_region_copies());
+  message.set_drops_region_copies(change.drops_region_copies);
   message.set_first_partition(change.first_partition.value());
 }
 
@@ -76,6 +80,8 @@ Result<topology::KeyspaceAlteration> to_alteration(const v1::AlterKeyspaceReques
   change.drops_redis_db = message.drops_redis_db();
   change.ends_restore = message.ends_restore();
   if (message.has_leader_region()) change.leader_region = message.leader_region();
+  for (const auto& share : message.region_copies()) change.region_copies.push_back({share.region(), share.copies()});
+  change.drops_region_copies = message.drops_region_copies();
   change.first_partition = PartitionId(message.first_partition());
   return change;
 }

@@ -33,6 +33,11 @@ Result<topology::Merge> to_merge(v1::Merge merge) {
   return fail(Code::invalid, fmt::format("unknown merge policy {}", static_cast<int>(merge)));
 }
 
+void fill(const topology::RegionShare& share, v1::RegionShare& message) {
+  message.set_region(share.region);
+  message.set_copies(share.copies);
+}
+
 Uuid to_uuid(const v1::Uuid& message) { return {message.high(), message.low()}; }
 
 namespace {
@@ -53,6 +58,7 @@ Result<topology::Keyspace> to_keyspace(const v1::Keyspace& message) {
   keyspace.read = TRY(to_level(either(message.regional_read(), message.read())));
   keyspace.write = TRY(to_level(either(message.regional_write(), message.write())));
   keyspace.leader_region = message.leader_region();
+  for (const auto& share : message.region_copies()) keyspace.region_copies.push_back({share.region(), share.copies()});
   keyspace.durability = TRY(to_durability(message.durability()));
   keyspace.atomic = message.atomic();
   keyspace.sloppy = message.sloppy();
@@ -93,6 +99,7 @@ void fill_keyspace(const topology::Keyspace& keyspace, v1::Keyspace& message) {
   if (is_regional(keyspace.read)) message.set_regional_read(static_cast<v1::Level>(keyspace.read));
   if (is_regional(keyspace.write)) message.set_regional_write(static_cast<v1::Level>(keyspace.write));
   message.set_leader_region(keyspace.leader_region);
+  for (const topology::RegionShare& share : keyspace.region_copies) fill(share, *message.add_region_copies());
   message.set_durability(static_cast<v1::Durability>(keyspace.durability));
   message.set_atomic(keyspace.atomic);
   message.set_sloppy(keyspace.sloppy);

@@ -9,6 +9,7 @@
 namespace riftkv::v1 {
 class Catalog;
 class Member;
+class RegionShare;
 class User;
 class Uuid;
 enum Durability : int;
@@ -32,6 +33,7 @@ Result<topology::User> to_user(const riftkv::v1::User& message);
 Result<topology::Catalog> to_catalog(const riftkv::v1::Catalog& message);
 
 void fill(const Uuid& uuid, riftkv::v1::Uuid& message);
+void fill(const topology::RegionShare& share, riftkv::v1::RegionShare& message);
 void fill(const topology::Member& member, riftkv::v1::Member& message);
 void fill(const topology::User& user, riftkv::v1::User& message);
 void fill(const topology::Catalog& catalog, riftkv::v1::Catalog& message);

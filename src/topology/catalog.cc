@@ -8,6 +8,7 @@
 #include "topology/address.h"
 #include "topology/loss.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 #include "topology/verify.h"
 
@@ -17,6 +18,16 @@ namespace {
 std::uint32_t default_partitions(Mode mode) { return mode == Mode::cp ? 1 : 16; }
 Level default_level(const KeyspaceSpec& spec) {
   return spec.mode == Mode::cp || spec.atomic ? Level::majority : Level::one;
+}
+
+Result<std::uint32_t> copies_of(const Catalog& catalog, const KeyspaceSpec& spec) {
+  const auto members = static_cast<std::uint32_t>(active_members(catalog).size());
+  if (spec.region_copies.empty()) return spec.copies != 0 ? spec.copies : std::min(3U, members);
+  TRY(check_region_copies(spec.region_copies));
+  TRY(check_regions_can_hold(catalog, spec.region_copies));
+  if (spec.copies != 0 && spec.copies != total_of(spec.region_copies))
+    return fail(Code::invalid, "the replication factor differs from the sum of the replicas per region");
+  return total_of(spec.region_copies);
 }
 
 Result<void> check_spec(const Catalog& catalog, const KeyspaceSpec& spec, std::uint32_t copies,
@@ -199,8 +210,7 @@ Result<Catalog> found(ClusterId cluster, std::vector<Member> members, bool allow
 }
 
 Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec) {
-  const auto members = static_cast<std::uint32_t>(active_members(catalog).size());
-  const std::uint32_t copies = spec.copies != 0 ? spec.copies : std::min(3U, members);
+  const std::uint32_t copies = TRY(copies_of(catalog, spec));
   const std::uint32_t partitions = spec.partitions != 0 ? spec.partitions : default_partitions(spec.mode);
   TRY(check_spec(catalog, spec, copies, partitions));
 
@@ -221,7 +231,9 @@ Result<Catalog> create_keyspace(const Catalog& catalog, const KeyspaceSpec& spec
                     .grace = spec.grace,
                     .redis_db = spec.redis_db,
                     .is_restoring = spec.is_restoring,
-                    .leader_region = spec.leader_region};
+                    .leader_region = spec.leader_region,
+                    .region_copies = spec.region_copies};
+  TRY(check_leader_has_share(keyspace));
   TRY(check_leader_region(catalog, keyspace));
   TRY(check_promises(catalog, keyspace));
   result.next_keyspace = KeyspaceId(keyspace.id.value() + 1);

@@ -79,6 +79,14 @@ struct Partition {
   friend bool operator==(const Partition&, const Partition&) = default;
 };
 
+// The number of replicas that each partition of a keyspace has in one region (region_copies.h).
+struct RegionShare {
+  std::string region;
+  std::uint32_t copies = 0;
+  friend bool operator==(const RegionShare&, const RegionShare&) = default;
+};
+using RegionCopies = std::vector<RegionShare>;
+
 struct Keyspace {
   KeyspaceId id;
   std::string name;
@@ -104,6 +112,8 @@ struct Keyspace {
   // A backup is being written into it. Until that is complete, it refuses all other requests.
   bool is_restoring = false;
   std::string leader_region{};  // cp: the region of the preferred leaders; empty: any
+  // Unless empty, these add up to `copies`, and a region that is not listed has none.
+  RegionCopies region_copies{};
   friend bool operator==(const Keyspace&, const Keyspace&) = default;
 };
 
@@ -183,6 +193,7 @@ struct KeyspaceSpec {
   // above those of the original.
   std::uint32_t era_min = 0;
   std::string leader_region{};
+  RegionCopies region_copies{};  // instead of `copies`
 };
 using KeyspaceWish = KeyspaceSpec;  // an earlier name, for programs that use it
 

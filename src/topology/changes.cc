@@ -10,6 +10,7 @@
 #include "topology/move.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::topology {
@@ -83,6 +84,13 @@ Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leave
     const auto at = std::find(owners.begin(), owners.end(), leaver);
     if (at == owners.end()) continue;
     const NodeId substitute = choose_another_owner(catalog, keyspace, partition);
+    if (substitute == NodeId() && !keyspace.region_copies.empty()) {
+      return fail(Code::invalid,
+                  fmt::format("without {0} there are too few nodes in {1} for the replicas of {2}; add a "
+                              "node there, or first run: rift keyspace alter {2} --replication-factor {3}",
+                              to_string(leaver), region_of(catalog, leaver), keyspace.name,
+                              to_string(reduced_to_members(catalog, keyspace.region_copies))));
+    }
     if (substitute == NodeId()) {
       return fail(Code::invalid,
                   fmt::format("without {} there are too few nodes for replication factor {} of {}; lower it first: "
@@ -158,7 +166,7 @@ void enter_system(Catalog& catalog, NodeId node) {
 }
 
 void stop_moves(Catalog& catalog, Keyspace& keyspace) {
-  abort_moves(keyspace);
+  abort_moves(catalog, keyspace);
   for (const Partition& partition : keyspace.partitions) {
     for (const NodeId owner : partition.owners) {
       Member& member = catalog.members.at(owner);
@@ -179,10 +187,39 @@ Result<void> check_has_data(const Catalog& catalog, const Keyspace& keyspace) {
   return {};
 }
 
+// Returns the new number of copies; 0: the change names none.
+Result<std::uint32_t> alter_shares(const Catalog& catalog, Keyspace& keyspace, const KeyspaceAlteration& change) {
+  if (!change.region_copies.empty()) {
+    if (change.copies != 0 || change.drops_region_copies)
+      return fail(Code::invalid, "give either replicas per region, or a replication factor for any region");
+    TRY(check_region_copies(change.region_copies));
+    TRY(check_regions_can_hold(catalog, change.region_copies));
+    keyspace.region_copies = change.region_copies;
+    return total_of(change.region_copies);
+  }
+  if (change.drops_region_copies) keyspace.region_copies.clear();
+  if (keyspace.region_copies.empty() || change.copies == 0 || change.copies == keyspace.copies) return change.copies;
+  return fail(Code::invalid, fmt::format("{} has replicas per region ({}). Give a number for each region, or add "
+                                         "--any-region to allow its data in all of them",
+                                         keyspace.name, to_string(keyspace.region_copies)));
+}
+
+// A node takes its replicas and hints along into its new region.
+Result<void> check_keeps_shares(const Catalog& catalog, NodeId node, const std::string& region) {
+  for (const auto& [name, keyspace] : catalog.keyspaces) {
+    if (keyspace.region_copies.empty() || (!region.empty() && !may_store(catalog, keyspace, node))) continue;
+    return fail(Code::invalid,
+                fmt::format("{0} has replicas per region ({1}), so {2} must stay in {3}. Remove the node "
+                            "and add it again, or first run: rift keyspace alter {0} --any-region",
+                            name, to_string(keyspace.region_copies), to_string(node), region_of(catalog, node)));
+  }
+  return {};
+}
+
 Result<void> alter_owners(Catalog& catalog, Keyspace& keyspace, const KeyspaceAlteration& change) {
   using Moves = KeyspaceAlteration::Moves;
   if (change.moves == Moves::abort) {
-    if (change.copies != 0)
+    if (change.copies != 0 || !change.region_copies.empty() || change.drops_region_copies)
       return fail(Code::invalid, "abort the partition moves first, then change the replication factor");
     if (keyspace.mode == Mode::cp)
       return fail(Code::invalid, keyspace.name + " is a cp keyspace: Raft membership changes cannot be aborted");
@@ -191,11 +228,12 @@ Result<void> alter_owners(Catalog& catalog, Keyspace& keyspace, const KeyspaceAl
   }
   const bool has_new_home = change.leader_region && keyspace.mode == Mode::cp && has_regions(catalog);
   const bool rebalances = change.moves == Moves::rebalance || has_new_home;
-  if (!rebalances && change.copies == 0) return {};
-  if (!rebalances && keyspace.mode == Mode::cp && !has_regions(catalog))
-    return set_copies(catalog, keyspace, change.copies);
+  const std::uint32_t copies = TRY(alter_shares(catalog, keyspace, change));
+  TRY(check_leader_has_share(keyspace));
+  if (!rebalances && copies == 0) return {};
+  if (!rebalances && keyspace.mode == Mode::cp && !has_regions(catalog)) return set_copies(catalog, keyspace, copies);
   TRY(check_has_data(catalog, keyspace));
-  return place_copies(catalog, keyspace, change.copies != 0 ? change.copies : keyspace.copies,
+  return place_copies(catalog, keyspace, copies != 0 ? copies : keyspace.copies,
                       rebalances ? Spread::even : Spread::as_it_is);
 }
 
@@ -353,6 +391,7 @@ Result<Catalog> replace_member(const Catalog& catalog, const Member& member) {
 Result<Catalog> label_member(const Catalog& catalog, NodeId node, const std::string& region) {
   if (!region.empty()) TRY(check_region_name(region));
   if (TRY(find_member(catalog, node))->region == region) return catalog;
+  TRY(check_keeps_shares(catalog, node, region));
   Catalog result = with_next_epoch(catalog);
   result.members.at(node).region = region;
   spread_system_voters(result);

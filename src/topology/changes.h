@@ -28,6 +28,10 @@ struct KeyspaceAlteration {
   bool may_change_members = true;  // false: the caller administers only the keyspace
   // Absent: unchanged. Empty: none. A change also rebalances the keyspace.
   std::optional<std::string> leader_region{};
+  RegionCopies region_copies{};  // instead of `copies`; empty: unchanged
+  // From now on, the replicas may be in any region. Without this, a keyspace with replicas per
+  // region refuses another plain number of copies.
+  bool drops_region_copies = false;
 };
 Result<Catalog> alter_keyspace(const Catalog& catalog, const KeyspaceAlteration& change);
 

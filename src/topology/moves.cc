@@ -5,11 +5,38 @@
 #include <utility>
 
 #include "base/node_list.h"
+#include "topology/region_copies.h"
+#include "topology/regions.h"
 
 namespace rift::topology {
 namespace {
 
 using Nodes = std::vector<NodeId>;
+
+// Gives each region the most replicas that a partition has there.
+void adopt_present_shares(const Catalog& catalog, Keyspace& keyspace) {
+  RegionCopies present;
+  for (Partition& partition : keyspace.partitions) {
+    for (const auto& [region, owners] : by_region(catalog, partition.owners)) {
+      auto share = std::ranges::find(present, region, &RegionShare::region);
+      if (share == present.end()) share = present.insert(share, {.region = region});
+      share->copies = std::max(share->copies, static_cast<std::uint32_t>(owners.size()));
+    }
+    if (partition.full_copies != 0) continue;
+    partition.full_copies = keyspace.copies;
+    ++partition.placement;
+  }
+  keyspace.copies = total_of(present);
+  keyspace.region_copies = std::move(present);
+}
+
+bool exceeds_shares(const Catalog& catalog, const Keyspace& keyspace) {
+  return std::ranges::any_of(keyspace.partitions, [&](const Partition& partition) {
+    return std::ranges::any_of(by_region(catalog, partition.owners), [&](const auto& region) {
+      return region.second.size() > copies_in(keyspace.region_copies, region.first);
+    });
+  });
+}
 
 }  // namespace
 
@@ -51,7 +78,7 @@ void restart_move(Partition& partition) {
   if (!partition.next_owners.empty()) ++partition.placement;
 }
 
-void abort_moves(Keyspace& keyspace) {
+void abort_moves(const Catalog& catalog, Keyspace& keyspace) {
   std::size_t copies = 0;
   for (Partition& partition : keyspace.partitions) {
     if (partition.next_owners.empty()) continue;
@@ -60,7 +87,11 @@ void abort_moves(Keyspace& keyspace) {
       copies = std::max<std::size_t>(copies, partition.full_copies);
     move_to(keyspace, partition, partition.owners);
   }
-  if (copies != 0) keyspace.copies = static_cast<std::uint32_t>(copies);
+  if (keyspace.region_copies.empty()) {
+    if (copies != 0) keyspace.copies = static_cast<std::uint32_t>(copies);
+  } else if (copies != 0 || exceeds_shares(catalog, keyspace)) {
+    adopt_present_shares(catalog, keyspace);
+  }
 }
 
 Catalog pace_moves(const Catalog& before, Catalog changed, const std::function<bool(NodeId)>& is_ready) {

@@ -31,7 +31,8 @@ void move_to(const Keyspace& keyspace, Partition& partition, std::vector<NodeId>
 void restart_move(Partition& partition);
 
 // Returns `copies`. Errors: invalid, if there are fewer active members. But a cp keyspace that
-// keeps its replication factor after a loss uses all the members that there are.
+// keeps its replication factor after a loss uses all the members that there are. With replicas
+// per region, the same holds in each region, and `copies` must be their sum.
 Result<std::uint32_t> copies_to_place(const Catalog& catalog, const Keyspace& keyspace, std::uint32_t copies);
 // Gives each partition `copies` active owners, with as few moves as it takes. With Spread::even,
 // also spreads them over the regions, and until no member has two more of the keyspace than another
@@ -40,7 +41,8 @@ Result<std::uint32_t> copies_to_place(const Catalog& catalog, const Keyspace& ke
 enum class Spread : std::uint8_t { as_it_is, even };
 Result<void> place_copies(const Catalog& catalog, Keyspace& keyspace, std::uint32_t copies, Spread spread);
 // The partitions that are moving keep their owners. Those that have moved stay where they are.
-void abort_moves(Keyspace& keyspace);
+// Replicas per region then name every region that keeps data.
+void abort_moves(const Catalog& catalog, Keyspace& keyspace);
 
 // A moving partition has more replicas to write and to ask, so only a few move at a time. Queues
 // the moves that `changed` has added to `before` beyond that number, and begins queued ones.

@@ -5,6 +5,7 @@
 
 #include "base/node_list.h"
 #include "topology/moves.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::topology {
@@ -51,15 +52,17 @@ std::vector<NodeId> active_members(const Catalog& catalog) {
 }
 
 // The same order as by crowding_of(), without computing that for each candidate.
-std::vector<NodeId> least_crowding(const Catalog& catalog, std::string_view leader_region,
-                                   const std::vector<NodeId>& owners, std::vector<NodeId> candidates) {
+std::vector<NodeId> least_crowding(const Catalog& catalog, const Keyspace& keyspace, const std::vector<NodeId>& owners,
+                                   std::vector<NodeId> candidates) {
   std::erase_if(candidates, [&](NodeId node) { return holds(owners, node); });
+  if (!keyspace.region_copies.empty())
+    std::erase_if(candidates, [&](NodeId node) { return room_beside(catalog, keyspace, owners, node) <= 0; });
   if (candidates.empty() || !has_regions(catalog)) return candidates;
   std::map<std::string_view, std::size_t> counts;
   for (const NodeId owner : owners) counts[region_of(catalog, owner)] += is_active(catalog, owner) ? 1U : 0U;
   const auto weight = [&](NodeId node) {
     const std::string& region = region_of(catalog, node);
-    return std::pair(counts[region], region != leader_region);
+    return std::pair(counts[region], region != keyspace.leader_region);
   };
   const auto least = weight(std::ranges::min(candidates, {}, weight));
   std::erase_if(candidates, [&](NodeId node) { return weight(node) != least; });
@@ -76,7 +79,7 @@ std::vector<NodeId> choose_owners(const Catalog& catalog, const Keyspace& keyspa
   while (owners.size() < keyspace.copies) {
     const bool leads = owners.empty();
     const auto weight = [&](NodeId n) { return std::tuple(leads ? count(load.leads, n) : 0, count(load.owns, n)); };
-    owners.push_back(std::ranges::min(least_crowding(catalog, keyspace.leader_region, owners, rest), {}, weight));
+    owners.push_back(std::ranges::min(least_crowding(catalog, keyspace, owners, rest), {}, weight));
     std::erase(rest, owners.back());
   }
   return owners;
@@ -84,7 +87,7 @@ std::vector<NodeId> choose_owners(const Catalog& catalog, const Keyspace& keyspa
 
 NodeId choose_another_owner(const Catalog& catalog, const Keyspace& keyspace, const Partition& partition) {
   const Load load = load_of(catalog, Mode::cp);  // `owns` is the same for either mode
-  const auto best = least_crowding(catalog, keyspace.leader_region, final_owners(partition), active_members(catalog));
+  const auto best = least_crowding(catalog, keyspace, final_owners(partition), active_members(catalog));
   return best.empty() ? NodeId() : std::ranges::min(best, {}, [&](NodeId node) { return count(load.owns, node); });
 }
 

@@ -10,16 +10,17 @@ namespace rift::topology {
 bool is_active(const Catalog& catalog, NodeId node);
 std::vector<NodeId> active_members(const Catalog& catalog);
 
-// The candidates that would leave `owners` least crowded (regions.h), in their order.
-std::vector<NodeId> least_crowding(const Catalog& catalog, std::string_view leader_region,
-                                   const std::vector<NodeId>& owners, std::vector<NodeId> candidates);
+// The candidates that would leave `owners` least crowded (regions.h), in their order. With replicas
+// per region, only those whose region has room.
+std::vector<NodeId> least_crowding(const Catalog& catalog, const Keyspace& keyspace, const std::vector<NodeId>& owners,
+                                   std::vector<NodeId> candidates);
 
 // Chooses the owners of a new partition; the first is its preferred leader. There must be
 // enough active members. Add the partition to the catalog before the next call.
 std::vector<NodeId> choose_owners(const Catalog& catalog, const Keyspace& keyspace, PartitionId partition);
 
 // Of the active members that do not own `partition`, one in the region that needs a copy most, and
-// there the one with the fewest partitions. 0: all of them own it.
+// there the one with the fewest partitions. 0: all own it, or their regions have their share.
 NodeId choose_another_owner(const Catalog& catalog, const Keyspace& keyspace, const Partition& partition);
 
 // The number of owners of the partition that has the fewest, to tell administrators. In an ap

@@ -8,6 +8,7 @@
 #include "base/node_list.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::topology {
@@ -19,7 +20,7 @@ using Nodes = std::vector<NodeId>;
 class Plan {
  public:
   Plan(const Catalog& catalog, const Keyspace& keyspace)
-      : catalog_(catalog), leader_region_(keyspace.leader_region), members_(active_members(catalog)) {
+      : catalog_(catalog), keyspace_(keyspace), members_(active_members(catalog)) {
     for (const auto& [name, other] : catalog.keyspaces) {
       if (other.id == system_keyspace) continue;
       for (const Partition& partition : other.partitions) {
@@ -33,6 +34,7 @@ class Plan {
   // A substitute takes the position of the owner that goes, so that first owners stay spread.
   void set_copies(std::size_t copies) {
     for (Nodes& owners : owners_) {
+      if (!keyspace_.region_copies.empty()) remove_beyond_shares(owners);
       while (owners.size() > copies) remove(owners, most_dispensable(owners));
       for (NodeId& owner : owners) {
         if (!holds(members_, owner)) replace(owner, best_addition(owners));
@@ -71,7 +73,7 @@ class Plan {
   void choose_leaders(Spread spread) {
     std::map<NodeId, std::size_t> leads;
     for (Nodes& owners : owners_) {
-      put_leader_first(catalog_, leader_region_, owners);
+      put_leader_first(catalog_, keyspace_.leader_region, owners);
       ++leads[owners.front()];
     }
     for (bool has_changed = spread == Spread::even; std::exchange(has_changed, false);) {
@@ -105,14 +107,14 @@ class Plan {
   Crowding crowding(Nodes owners, NodeId leaver = NodeId(), NodeId newcomer = NodeId()) const {
     std::erase(owners, leaver);
     owners.push_back(newcomer);
-    return crowding_of(catalog_, leader_region_, owners);
+    return crowding_of(catalog_, keyspace_.leader_region, owners);
   }
   // 0: every member is an owner.
   NodeId best_addition(Nodes owners, NodeId leaver = NodeId()) {
     Nodes candidates = members_;
     std::erase(candidates, leaver);
     std::erase(owners, leaver);
-    const Nodes best = least_crowding(catalog_, leader_region_, owners, std::move(candidates));
+    const Nodes best = least_crowding(catalog_, keyspace_, owners, std::move(candidates));
     return best.empty() ? NodeId() : std::ranges::min(best, by_load());
   }
   NodeId most_dispensable(const Nodes& owners) {
@@ -122,13 +124,21 @@ class Plan {
       return std::pair(crowding(owners, b), loads_[a]) < std::pair(crowding(owners, a), loads_[b]);
     });
   }
+  // The busiest go first.
+  void remove_beyond_shares(Nodes& owners) {
+    Nodes leavers = owners;
+    std::stable_sort(leavers.begin(), leavers.end(), by_load());
+    for (auto owner = leavers.rbegin(); owner != leavers.rend(); ++owner) {
+      if (holds(members_, *owner) && room_beside(catalog_, keyspace_, owners, *owner) < 0) remove(owners, *owner);
+    }
+  }
   // Replaces one owner if that lowers the crowding, or keeps it and `is_gain`. Busy ones go first.
   bool improve(Nodes& owners, const auto& is_gain) {
     Nodes leavers = owners;
     std::stable_sort(leavers.begin(), leavers.end(), by_load());
     for (auto from = leavers.rbegin(); from != leavers.rend(); ++from) {
       const NodeId to = best_addition(owners, *from);
-      if (to == NodeId()) return false;
+      if (to == NodeId()) continue;
       const auto change = crowding(owners, *from, to) <=> crowding(owners);
       if (change > 0 || (change == 0 && !is_gain(*from, to))) continue;
       replace(*std::ranges::find(owners, *from), to);
@@ -147,7 +157,7 @@ class Plan {
   }
 
   const Catalog& catalog_;
-  std::string leader_region_;
+  const Keyspace& keyspace_;
   Nodes members_;  // the active ones
   std::map<NodeId, Load> loads_;
   std::vector<Nodes> owners_;  // by partition
@@ -156,6 +166,11 @@ class Plan {
 }  // namespace
 
 Result<std::uint32_t> copies_to_place(const Catalog& catalog, const Keyspace& keyspace, std::uint32_t copies) {
+  if (!keyspace.region_copies.empty()) {
+    const std::uint32_t possible = total_of(reduced_to_members(catalog, keyspace.region_copies));
+    if (keyspace.mode == Mode::ap || possible == 0) TRY(check_regions_can_hold(catalog, keyspace.region_copies));
+    return possible;
+  }
   const auto nodes = static_cast<std::uint32_t>(active_members(catalog).size());
   if (copies <= nodes || (keyspace.mode == Mode::cp && copies == keyspace.copies)) return std::min(copies, nodes);
   return fail(Code::invalid,

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "topology/moves.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::topology {
@@ -46,6 +47,13 @@ Result<void> verify_partition(const Partition& partition, const Catalog& catalog
   return {};
 }
 
+Result<void> verify_shares(const Keyspace& keyspace) {
+  if (keyspace.region_copies.empty()) return {};
+  TRY(check_region_copies(keyspace.region_copies));
+  if (total_of(keyspace.region_copies) == keyspace.copies) return {};
+  return fail(Code::invalid, "a keyspace's replicas per region do not add up to its replication factor");
+}
+
 Result<void> verify_system(const Catalog& catalog) {
   const Keyspace* system = catalog.find(system_keyspace_name);
   if (system == nullptr) return fail(Code::invalid, "the _system keyspace is missing");
@@ -73,6 +81,7 @@ Result<void> verify(const Catalog& catalog) {
     if (keyspace.partitions.empty()) return fail(Code::invalid, "a keyspace has no partitions");
     TRY(check_promises(catalog, keyspace));
     if (!keyspace.leader_region.empty()) TRY(check_region_name(keyspace.leader_region));
+    TRY(verify_shares(keyspace));
     for (const Partition& partition : keyspace.partitions) {
       if (!partitions.insert(partition.id).second) return fail(Code::invalid, "two partitions have the same id");
       TRY(verify_partition(partition, catalog));

@@ -56,6 +56,11 @@ void fields(auto& io, Is<topology::Partition> auto& m) {
   io.scalar(13, m.resynced_copies);
 }
 
+void fields(auto& io, Is<topology::RegionShare> auto& m) {
+  io.bytes(1, m.region);
+  io.scalar(2, m.copies);
+}
+
 void fields(auto& io, Is<topology::Keyspace> auto& m) {
   io.scalar(1, m.id);
   io.required(2, m.name);
@@ -73,6 +78,7 @@ void fields(auto& io, Is<topology::Keyspace> auto& m) {
   io.maybe(14, m.redis_db);
   io.scalar(15, m.is_restoring);
   io.bytes(16, m.leader_region);
+  io.messages(17, m.region_copies, limits::members_max);
 }
 
 void fields(auto& io, Is<topology::Grant> auto& m) {

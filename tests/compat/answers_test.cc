@@ -248,7 +248,8 @@ TEST_F(CompatCluster, AFolderWithLargeCollectionsAndItsBackupOpenWhole) {
   EXPECT_EQ(ask_redis({"zrank", "z", "2000"}), "1000\n");
   EXPECT_EQ(ask_redis({"xrange", "x", "-", "+"}), "1-1\nf\nv\n");
   // A restore compares the result with the backup's hash.
-  const Finished restored = run({"backup", "restore", folder().path() + "/backup", "--ks", "cache", "--as", "again"});
+  const Finished restored =
+      run({"backup", "restore", folder().path() + "/backup", "--ks", "cache", "--as", "again", "--partitions", "3"});
   EXPECT_EQ(restored.exit, 0) << restored.out << restored.err;
 }
 

@@ -14,6 +14,7 @@ from typing import Any, Iterator
 
 import grpc
 import pytest
+import riftkv
 from clusters import PATIENCE, RIFT, Cluster, Shell, cluster_up, eventually, running
 from riftkv import aio
 from riftkv.v1 import admin_pb2
@@ -122,6 +123,32 @@ def test_every_kind_of_keyspace_comes_back(cluster: Cluster) -> None:
     assert rift.json("get --ks siblings2 k")["siblings"] == [{"value": "a"}, {"value": "b"}]
     assert rift("get --ks set2 k") == "a\nc\n"
     assert content(rift, "counter2") == [("k", "-7"), ("zero", "0")]
+    for name in kinds:
+        assert "now in 5 partitions" in rift(f"backup restore kinds --ks {name} --as {name}5 --partitions 5")
+        assert content(rift, f"{name}5") == content(rift, f"{name}2")
+        rift(f"keyspace drop {name}5")
+
+
+def test_a_keyspace_gets_other_partitions_and_its_fencing_tokens_keep_growing(cluster: Cluster) -> None:
+    rift = cluster.rift
+    rift("keyspace create narrow --mode cp")
+    rift("mput --ks narrow --file -", input="".join(f"{{user{number % 50}}}:{number}={number}\n" for number in range(3000)))
+    last = int(rift.json("put --ks narrow last 1")["version"]["modify_revision"])
+    for old, new, partitions in ("narrow", "wide", 8), ("wide", "medium", 3):
+        rift(f"backup create {old} --ks {old}")
+        rift(f"backup restore {old} --as {new} --partitions {partitions}")
+        assert [len(one["partitions"]) for one in rift.json("keyspace ls")["keyspaces"] if one["name"] == new] == [partitions]
+        assert content(rift, new) == content(rift, old)
+        with riftkv.connect(cluster.endpoints, deadline=PATIENCE) as client:
+            fences = []
+            for number in range(24):
+                with client.keyspace(new).lock(f"job{number}") as lock:
+                    fences.append(lock.fence)
+        assert min(fences) > last
+        last = max(fences)
+    assert "at most 64 partitions" in rift.refused("backup restore narrow --as huge --partitions 65")
+    rift("backup create both --ks narrow,wide")
+    assert "choose it with --ks" in rift.refused("backup restore both --partitions 2")
 
 
 def test_damage_anywhere_is_found_before_anything_is_restored(cluster: Cluster) -> None:

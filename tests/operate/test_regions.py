@@ -148,6 +148,35 @@ def test_a_backup_keeps_the_settings_that_the_cluster_can_use(tmp_path: Path) ->
         assert [keyspace(rift, "carts")[it] for it in ("read", "write")] == ["local_majority", "each_majority"]
 
 
+def test_a_keyspace_stays_in_the_regions_that_it_names(tmp_path: Path) -> None:
+    with running(tmp_path, 4) as cluster:
+        rift = cluster.rift
+        assert "rift members label" in rift.refused("keyspace create bank --mode cp --copies us=2")
+        for nodes, region in ("n1,n2", "us"), ("n3", "eu"), ("n4", "asia"):
+            rift(f"members label {nodes} --region {region}")
+        assert "such as us=3,eu=3" in rift.refused("keyspace create bank --mode cp --copies us:2", status=1)
+        rift("keyspace create bank --mode cp --partitions 2 --replication-factor us=2,eu=1,asia=0")
+        rift("keyspace create carts --mode ap --partitions 2 --replication-factor us=2,eu=1 --read majority --write majority")
+        assert keyspace(rift, "bank")["region_copies"] == {"us": 2, "eu": 1, "asia": 0}
+        assert spreads(rift, "bank") == spreads(rift, "carts") == {"eu us us"}
+        assert "carts keeps no replicas in asia" in rift.refused("get --ks carts k -c local_majority --via asia")
+        assert "--replication-factor us=2,eu=0" in rift.refused("members remove n3")
+        with writing(cluster) as written:
+            for name in KEYSPACES:
+                rift(f"keyspace alter {name} --replication-factor us=2,asia=1 --wait")
+        assert spreads(rift, "bank") == spreads(rift, "carts") == {"asia us us"}
+
+        rift("backup create saved --ks bank")
+        rift("backup restore saved --as same")
+        assert spreads(rift, "same") == {"asia us us"}
+        for words in "keyspace alter same --copies 4", "backup restore saved --as anywhere --copies 4":
+            assert "--any-region" in rift.refused(words)
+            rift(words + " --any-region")
+        assert spreads(rift, "same") == spreads(rift, "anywhere") == {"asia eu us us"}
+        rift("backup restore saved --as moved --copies eu=1")
+        assert spreads(rift, "moved") == {"eu"} and stored_keys(rift, "moved") == set(written)
+
+
 def test_long_a_lost_region_is_given_up_and_another_joins(tmp_path: Path) -> None:
     with running(tmp_path, 9) as cluster:
         rift = cluster.rift

@@ -32,6 +32,19 @@ TEST(Outages, RequestsAndHealthAgreeWithTheModel) {
                                               "rolling_restart_done", "backup_done", "leader_stopped_at_home"}));
 }
 
+TEST(Outages, ARegionWithoutReplicasStoresNothing) {
+  constexpr std::uint64_t many = 100;
+  const std::uint64_t seeds = seed_count(many);
+  std::set<std::string> reached;
+  for (std::uint64_t seed = 1; seed <= (seeds < many ? seeds / 2 : seeds); ++seed) {
+    const RunResult result = run_seed({.seed = seed, .extra = Extra::residency});
+    EXPECT_TRUE(result.passed()) << "rift sim --with residency --seeds " << seed << "\n  " << result.failures.front();
+    for (const auto& [fault, count] : result.faults) reached.insert(fault);
+  }
+  if (seeds < many) return;
+  EXPECT_THAT(reached, testing::IsSupersetOf({"relocate_done", "recover_done", "member_removed"}));
+}
+
 model::Nodes nodes_from(std::uint32_t first, std::uint32_t last) {
   model::Nodes nodes;
   for (std::uint32_t n = first; n <= last; ++n) nodes.emplace_back(n);

@@ -19,7 +19,7 @@ class Judge {
     if (!works(ask_.through)) return false;
     if (replicas_.mode == Mode::cp)
       return is_led(replicas_.present) && (replicas_.others.empty() || is_led(replicas_.others));
-    if (ask_.level == Level::any && !sees_one_of(replicas_.present)) return true;
+    if (ask_.level == Level::any && !sees_one_of(replicas_.present)) return may_keep_hints();
     if (has(replicas_.present, ask_.through)) return coordinates(ask_.through);
     Nodes near = ask_.level == Level::local_majority ? in_own_region(replicas_.present) : replicas_.present;
     std::erase_if(near, [&](NodeId node) { return !are_linked(faults_, ask_.through, node) || !works(node); });
@@ -37,13 +37,16 @@ class Judge {
     }
     const Counts is_near = [&](NodeId node) { return side.contains(node); };
     if (replicas_.mode == Mode::ap)
-      return ask_.level == Level::any || meets(ask_.level, replicas_.present, is_near, {});
+      return (ask_.level == Level::any && may_keep_hints()) || meets(ask_.level, replicas_.present, is_near, {});
     return !replicas_.others.empty() || !replicas_.refilling.empty() ||
            meets(cp_level(), replicas_.present, is_near, {});
   }
 
  private:
   static bool has(const Nodes& nodes, NodeId node) { return std::ranges::count(nodes, node) > 0; }
+  bool may_keep_hints() const {
+    return replicas_.homes.empty() || replicas_.homes.contains(faults_.regions.at(ask_.through));
+  }
   bool sees_one_of(const Nodes& nodes) const {
     return std::ranges::any_of(nodes, [&](NodeId node) { return are_linked(faults_, ask_.through, node); });
   }

@@ -34,6 +34,7 @@ struct Replicas {
   std::vector<std::string> lost{};
   // The replicas with a new disk, each with the others from which it has yet to fetch.
   std::map<NodeId, std::set<NodeId>> refilling{};
+  std::set<std::string> homes{};  // the only regions that may store the data; empty: all may
 };
 
 // A read with a generous max_staleness counts as one at ONE. `erase`: a write that adds no data.

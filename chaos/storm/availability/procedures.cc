@@ -1,6 +1,7 @@
 #include "chaos/storm/availability/procedures.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -8,10 +9,12 @@
 #include "admin/rebalance.h"
 #include "backup/cut.h"
 #include "base/node_list.h"
+#include "chaos/storm/availability/residency.h"
 #include "health/quorum.h"
 #include "topology/loss.h"
 #include "topology/moves.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::chaos::storm {
@@ -64,10 +67,12 @@ std::string Procedures::run_one() {
       {"replace", [&] { return replace(); }},
       {"stop", [&] { return stop_a_node(); }},
       {"rebalance", [&] { return rebalance(); }}};
+  const bool has_shares = run_.options.extra == Extra::residency;
+  if (has_shares) choices.insert(choices.end(), 4, {"relocate", [&] { return relocate(); }});
   if (is_healthy) {
     choices.emplace_back("rolling_restart", [&] { return restart_in_turn(); });
     choices.insert(choices.end(), 2, {"backup", [&] { return back_up(); }});
-    if (!geography.regions.empty()) choices.emplace_back("label", [&] { return label(); });
+    if (!geography.regions.empty() && !has_shares) choices.emplace_back("label", [&] { return label(); });
   } else if (!geography.regions.empty()) {
     choices.insert(choices.end(), 2, {"replace", [&] { return replace(); }});
   }
@@ -152,6 +157,30 @@ Result<void> Procedures::rebalance() {
   return without_value(admin.await_moves(begun.map, moving, ignore_line));
 }
 
+Result<void> Procedures::set_shares(const std::string& keyspace, const topology::RegionCopies& shares) {
+  const admin::Members admin = members();
+  const topology::KeyspaceAlteration change{.name = keyspace, .read = {}, .write = {}, .region_copies = shares};
+  const auto seen = TRY(admin.survey_of_links());
+  TRY(admin::check_keeps_service(seen, change));
+  const auto altered = TRY(admin.alter(change));
+  return without_value(admin.await_moves(altered, {keyspace}, ignore_line));
+}
+
+// Gives a keyspace other replicas per region. That ends LOCAL_MAJORITY in a region that gets none.
+Result<void> Procedures::relocate() {
+  Rng& random = run_.world.random();
+  const topology::Catalog map = situation_.map();
+  const topology::Keyspace& keyspace = *map.find(std::array{"bank", "carts", "likes", "locks"}[random.below(4)]);
+  std::map<std::string, std::uint32_t> sizes;
+  for (const NodeId id : topology::active_members(map)) ++sizes[topology::region_of(map, id)];
+  const topology::RegionCopies shares = draw_shares(sizes, keyspace.leader_region, random);
+  situation_.note(fmt::format("new_shares: {} {}", keyspace.name, to_string(shares)));
+  for (const auto& [id, member] : map.members) {
+    if (keyspace.read == Level::local_majority && copies_in(shares, member.region) == 0) audit_.excuse(id);
+  }
+  return set_shares(keyspace.name, shares);
+}
+
 Result<void> Procedures::remove(NodeId id) {
   auto removed = without_value(members().remove(id, ignore_line));
   if (removed) situation_.note("member_removed: " + to_string(id));
@@ -197,6 +226,8 @@ Result<void> Procedures::recover() {
   const admin::LossPlan plan = TRY(admin::plan_loss(seen, lost));
   const auto recovered = members().recover(plan, ignore_line);
   if (!recovered && took_no_effect(recovered.error().code)) return Failed(recovered.error());
+  for (const std::string& line : plan.consequences)
+    owes_recovery_ = owes_recovery_ || line.find("run this recovery again") != line.npos;
   for (const NodeId id : lost) situation_.stop_for_good(id);
   to_remove_.insert(to_remove_.end(), lost.begin(), lost.end());
   return without_value(recovered);
@@ -298,6 +329,10 @@ Result<void> Procedures::finish() {
     };
     std::erase_if(to_replace_, [&](NodeId id) { return succeeds(members().replace(id, "")); });
     std::erase_if(to_add_, [&](NodeId id) { return succeeds(members().add(sim::SimNetwork::address_of(id))); });
+    if (owes_recovery_) {
+      const auto plan = admin::plan_loss(survey(), to_remove_);
+      if (plan && !plan->loss.survivors.empty()) succeeds(members().recover(*plan, ignore_line));
+    }
     std::erase_if(to_remove_, [&](NodeId id) {
       const topology::Catalog map = situation_.map();
       if (topology::is_active(map, id) && cluster_.node(id).is_up()) return true;  // it never began
@@ -318,7 +353,9 @@ Result<void> Procedures::finish() {
         if (!lost_owners_of(keyspace, partition).empty()) why = name + " still counts lost replicas";
       }
     }
-    if (why.empty() && to_remove_.empty()) return {};
+    if (!why.empty() || !to_remove_.empty()) continue;
+    owes_recovery_ = false;
+    return {};
   }
   return fail(Code::timeout, "the healed cluster does not come to rest: " + why);
 }
@@ -331,6 +368,9 @@ Result<void> Procedures::regrow(const topology::Catalog& first) {
   };
   for (const auto& [id, member] : first.members) {
     while (surplus_beside(id) < 0) TRY(add(geography.region_of(id)));
+  }
+  for (const auto& [name, keyspace] : first.keyspaces) {
+    if (!keyspace.region_copies.empty()) TRY(set_shares(name, keyspace.region_copies));
   }
   for (const auto& [id, member] : first.members) {
     while (surplus_beside(id) > 0) TRY(remove(situation_.members_in_region_of(id).back()));

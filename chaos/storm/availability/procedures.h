@@ -30,6 +30,8 @@ class Procedures {
   Result<void> stop_cleanly(NodeId id);
   Result<void> add(const std::string& region);
   Result<void> rebalance();
+  Result<void> relocate();
+  Result<void> set_shares(const std::string& keyspace, const topology::RegionCopies& shares);
   Result<void> remove(NodeId id);
   Result<void> replace();
   Result<void> recover();
@@ -51,6 +53,7 @@ class Procedures {
   std::vector<NodeId> to_add_;      // they run, but have not joined
   std::vector<NodeId> to_replace_;  // likewise
   std::vector<NodeId> to_remove_;
+  bool owes_recovery_ = false;  // a plan said to repeat it once a replica is back
   bool is_contending_ = false;  // clients compete for locks during a backup
   int transferring_ = 0;        // those that have not stopped yet
 };

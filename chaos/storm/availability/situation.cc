@@ -142,6 +142,9 @@ model::Replicas Situation::replicas(const topology::Keyspace& keyspace, const to
     now.others = now.present;
   now.present = partition.owners;
   if (keyspace.mode == Mode::ap && !partition.is_move_queued) now.others = partition.next_owners;
+  for (const auto& [region, copies] : keyspace.region_copies) {
+    if (copies > 0) now.homes.insert(region);
+  }
   return now;
 }
 

@@ -46,6 +46,7 @@ bool Storm::strike_extra() {
     case Extra::regions:
     case Extra::transactions:
     case Extra::outages:
+    case Extra::residency:
       return true;  // not faults: run_seed() starts their load or trial
   }
   return false;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "kv/bulk.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 #include "wire/ap_messages.h"
 #include "wire/frame.h"
@@ -28,6 +29,7 @@ std::optional<Feature> feature_in(const wire::NodeMessage& message) {
     if (ack->reached != WallTime() || ack->settled || ack->full) return Feature::ping_times;
   }
   const auto* forward = std::get_if<wire::Forward>(&message);
+  if (forward != nullptr && compares_numbers(forward->request)) return Feature::number_conditions;
   if (forward != nullptr && forward->request.verb == Verb::two_phase) return Feature::two_phase;
   if (forward != nullptr && (is_regional(forward->request.level) || forward->request.max_staleness != Duration()))
     return Feature::regions;
@@ -46,6 +48,7 @@ std::optional<Feature> feature_in(const wire::FramePart& part) {
 }
 
 std::optional<Feature> feature_in(const topology::Catalog& map) {
+  if (topology::names_region_copies(map)) return Feature::region_copies;
   if (topology::names_lost_owners(map)) return Feature::resync_reports;
   if (topology::names_regions(map)) return Feature::regions;
   for (const auto& [name, keyspace] : map.keyspaces) {

@@ -2,9 +2,11 @@
 // An operator may then follow a guide, and another fault may strike. After each of these steps, an
 // audit compares all requests and health checks with the model (availability/model.h). In the end
 // the cluster gets its nodes back, and must equal a new one. Odd seeds have regions.
+// With `--with residency`, all seeds have regions, and the keyspaces have replicas per region.
 #include <fmt/format.h>
 
 #include "chaos/storm/availability/procedures.h"
+#include "chaos/storm/availability/residency.h"
 #include "chaos/storm/availability/scars.h"
 #include "chaos/storm/availability/transaction_costs.h"
 
@@ -24,7 +26,7 @@ sim::Cluster::Options draw_outage_cluster(Rng& random, const RunOptions& options
   cluster.tests_disks = true;
   cluster.cp.spread_after = 2s;
   cluster.ap = {.compare_every = 2s, .purge_after = 1s};
-  if (options.seed % 2 == 0) return cluster;
+  if (options.seed % 2 == 0 && options.extra != Extra::residency) return cluster;
   const std::vector<std::vector<std::uint32_t>> shapes = {{1, 1, 1}, {3, 1}, {3, 1, 1}, {3, 2, 1},
                                                           {3, 3},    {3, 2}, {3, 3, 3}};
   const std::vector<std::uint32_t>& sizes = shapes[random.below(shapes.size())];
@@ -67,6 +69,7 @@ class OutageRun {
     const auto play_rounds = [this](Time) {
       auto played = procedures_.finish();
       first_ = procedures_.survey();
+      if (played) played = residency_.check_at_rest(first_.catalog);
       audit_.start_load();
       for (Duration spent{}; spent < run_.options.storm && played && run_.result.passed();
            spent += storm_time_per_outage)
@@ -80,7 +83,12 @@ class OutageRun {
   }
 
  private:
-  Audit::Service audit(const std::string& when) { return audit_.run(when, procedures_.survey()); }
+  Audit::Service audit(const std::string& when) {
+    Audit::Service service = audit_.run(when, procedures_.survey());
+    if (const auto kept = residency_.check(situation_.map()); !kept)
+      run_.result.failures.push_back(when + ": " + kept.error().detail);
+    return service;
+  }
 
   // The guides send an operator to mend a partial partition first.
   Result<void> play_round() {
@@ -101,7 +109,7 @@ class OutageRun {
     situation_.heal();
     TRY(procedures_.finish());
     situation_.forget_procedures();
-    return {};
+    return residency_.check_at_rest(situation_.map());
   }
 
   void follow_a_guide(const Audit::Service& before) {
@@ -137,6 +145,7 @@ class OutageRun {
   Situation situation_{run_, cluster_};
   Audit audit_{run_, cluster_, situation_};
   Procedures procedures_{run_, cluster_, situation_, audit_};
+  Residency residency_{cluster_};
   health::Survey first_;
 };
 
@@ -145,7 +154,9 @@ class OutageRun {
 Result<void> play_outages(Run& run) {
   const sim::Cluster::Options shape = draw_outage_cluster(run.world.random(), run.options);
   sim::Cluster& cluster = run.make_cluster(shape);
-  TRY(run.set_up(draw_outage_keyspaces(run.world.random(), shape)));
+  auto keyspaces = draw_outage_keyspaces(run.world.random(), shape);
+  if (run.options.extra == Extra::residency) place_by_region(keyspaces, shape, run.world.random());
+  TRY(run.set_up(keyspaces));
   OutageRun(run, cluster).play();
   return {};
 }

@@ -10,6 +10,7 @@
 #include "base/node_list.h"
 #include "base/text.h"
 #include "base/units.h"
+#include "cli/admin/replication_factor.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
@@ -84,6 +85,9 @@ void print_backup(const backup::Manifest& manifest, std::string_view state) {
     write_out("  {:<16} {} {:>9} keys {:>11} bytes not in earlier backups   hash {:016x}{}\n", keyspace.spec.name,
               to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
               keyspace.digest().hash, at);
+    if (keyspace.spec.partitions != keyspace.partitions.size())
+      write_out("    now in {}; the backup has {}\n", counted(keyspace.spec.partitions, "partition"),
+                keyspace.partitions.size());
     if (!keyspace.unread.empty())
       write_out(
           "    could not read {}: the backup lacks any writes at level ONE or LOCAL_MAJORITY that reached no other "
@@ -251,8 +255,12 @@ void add_backup(CLI::App& app, Context& context) {
                "the original name");
   restore_it->add_flag("--skip-existing", restored->asked.skips_existing,
                        "Restore only the keyspaces and users that the cluster lacks");
-  add_number(*restore_it, "--copies,--replication-factor", restored->asked.copies,
-             "Replication factor of the restored keyspaces; 0 keeps the original");
+  add_replication_factor(*restore_it, {restored->asked.copies, restored->asked.region_copies, /*allows_zero=*/true},
+                         "Replication factor of the restored keyspaces, such as 3 or us=3,eu=3; 0 keeps the original");
+  restore_it->add_flag("--any-region", restored->asked.allows_any_region,
+                       "Give up the backup's numbers per region, and allow the data in every region");
+  add_number(*restore_it, "--partitions", restored->asked.partitions,
+             "Number of partitions of the restored keyspace; 0 keeps the original");
 }
 
 }  // namespace rift::cli

@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/node_list.h"
 #include "cli/admin/rebalance.h"
+#include "cli/admin/replication_factor.h"
 #include "cli/commands.h"
 #include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
@@ -19,6 +20,7 @@
 #include "client/admin.h"
 #include "topology/durability.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 
 namespace rift::cli {
@@ -44,8 +46,10 @@ struct KeyspaceOptions {
   // 0: not set. `create` then leaves the number to the cluster, and `alter` does not change it.
   std::uint32_t copies = 0;
   std::uint32_t partitions = 0;
-  bool yes = false;   // drop: do not ask
-  bool wait = false;  // alter
+  topology::RegionCopies region_copies;
+  bool allows_any_region = false;  // alter
+  bool yes = false;                // drop: do not ask
+  bool wait = false;               // alter
   std::string limit = "60s";
 };
 
@@ -57,6 +61,7 @@ std::string guarantees_of(const topology::Keyspace& keyspace) {
   if (keyspace.wall_clock) text += ", clock wall";
   if (keyspace.grace) text += ", purge grace";
   if (keyspace.redis_db) text += fmt::format(", redis db {}", *keyspace.redis_db);
+  if (!keyspace.region_copies.empty()) text += ", replicas " + topology::to_string(keyspace.region_copies);
   if (!keyspace.leader_region.empty()) text += ", leaders in " + keyspace.leader_region;
   return text;
 }
@@ -84,6 +89,7 @@ json to_json(const topology::Keyspace& keyspace) {
                 {"restoring", keyspace.is_restoring},
                 {"partitions", partitions}};
   if (!keyspace.leader_region.empty()) value["leader_region"] = keyspace.leader_region;
+  for (const auto& [region, copies] : keyspace.region_copies) value["region_copies"][region] = copies;
   return value;
 }
 
@@ -156,7 +162,8 @@ Result<topology::KeyspaceSpec> spec_of(const KeyspaceOptions& options) {
                                 .merge = TRY(topology::parse_merge(options.merge)),
                                 .grace = options.purge == "grace",
                                 .redis_db = TRY(redis_db_named(options.redis_db)),
-                                .leader_region = leader_region_of(options)};
+                                .leader_region = leader_region_of(options),
+                                .region_copies = options.region_copies};
 }
 
 Result<AdminClient> admin_of(const Target& target) {
@@ -169,9 +176,19 @@ bool names_regional_level(const KeyspaceOptions& options) {
          is_regional(level_of(options.write).value_or(Level::unspecified));
 }
 
+void warn_of_regions_without_replicas(const topology::Catalog& map, const topology::Keyspace& keyspace) {
+  for (const auto& [region, nodes] : topology::by_region(map, topology::active_members(map))) {
+    const std::uint32_t copies = topology::copies_in(keyspace.region_copies, region);
+    if (copies == 0)
+      tell("LOCAL_MAJORITY fails in {}, which has no replica. Clients there need another level\n", region);
+    if (copies == 1) tell("LOCAL_MAJORITY promises no more than ONE in {}, which has one replica\n", region);
+  }
+}
+
 void warn_of_few_replicas(const topology::Catalog& map, const topology::Keyspace& keyspace) {
   const std::size_t regions = topology::by_region(map, topology::active_members(map)).size();
   const bool is_local = keyspace.read == Level::local_majority || keyspace.write == Level::local_majority;
+  if (is_local && !keyspace.region_copies.empty()) return warn_of_regions_without_replicas(map, keyspace);
   if (is_local && regions > 1 && keyspace.copies < 2 * regions)
     tell(
         "LOCAL_MAJORITY promises no more than ONE in a region with fewer than two replicas; use --replication-factor "
@@ -179,14 +196,23 @@ void warn_of_few_replicas(const topology::Catalog& map, const topology::Keyspace
         3 * regions);
 }
 
+// An earlier release would ignore the numbers, and place the keyspace in any region.
+Result<void> check_knows_region_copies(const NodeStatus& status) {
+  constexpr std::uint64_t first_protocol = 10;  // wire::Feature::region_copies
+  if (status.counters.at("protocol") >= first_protocol) return {};
+  return rift::fail(Code::invalid, to_string(status.identity.node) +
+                                       " runs an earlier release, which has no replicas per region; upgrade it first");
+}
+
 // Makes the change, unless the node would ignore a part of it.
 template <class Change>
 Result<topology::Catalog> change_keyspace(const Context& context, const KeyspaceOptions& options, AdminClient& node,
                                           Change change) {
   auto map = wait_for(context.format, "the cluster", [&]() -> Result<topology::Catalog> {
-    if (names_regional_level(options) || !leader_region_of(options).empty()) {
+    if (names_regional_level(options) || !leader_region_of(options).empty() || !options.region_copies.empty()) {
       const StatusReply reply = TRY(node.status());
       TRY(admin::check_knows_regions(reply.status));
+      if (!options.region_copies.empty()) TRY(check_knows_region_copies(reply.status));
     }
     return change();
   });
@@ -215,8 +241,9 @@ Exit create(const Context& context, const KeyspaceOptions& options) {
 Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& options) {
   if (!options.fixed.empty())
     return rift::fail(Code::invalid,
-                      "the mode, merge policy and partition count of a keyspace cannot change; create a new keyspace, "
-                      "and move the keys with `rift export` and `rift import`");
+                      "the mode, merge policy and partition count of a keyspace cannot change. For other partitions, "
+                      "restore a backup with `rift backup restore DIR --ks OLD --as NEW --partitions N`. Otherwise "
+                      "create a new keyspace, and move the keys with `rift export` and `rift import`");
   topology::KeyspaceAlteration alteration{.name = options.name, .read = {}, .write = {}, .copies = options.copies};
   const Level read = TRY(level_of(options.read));
   const Level write = TRY(level_of(options.write));
@@ -225,8 +252,10 @@ Result<topology::KeyspaceAlteration> alteration_of(const KeyspaceOptions& option
   alteration.redis_db = TRY(redis_db_named(options.redis_db));
   alteration.drops_redis_db = options.redis_db == "none";
   if (!options.leader_region.empty()) alteration.leader_region = leader_region_of(options);
+  alteration.region_copies = options.region_copies;
+  alteration.drops_region_copies = options.allows_any_region;
   if (!alteration.read && !alteration.write && alteration.copies == 0 && options.redis_db.empty() &&
-      !alteration.leader_region)
+      !alteration.leader_region && alteration.region_copies.empty() && !alteration.drops_region_copies)
     return rift::fail(Code::invalid,
                       "nothing to alter: specify --read, --write, --replication-factor, --leader-region or --redis-db");
   TRY(parse_duration(options.limit));
@@ -247,7 +276,7 @@ Exit alter(const Context& context, const KeyspaceOptions& options) {
   auto admin = wait_for(context.format, "any node", [&] { return admin_of(options.target); });
   if (!admin) return show_error(context.format, admin.error(), unreachable_hint(options.target, admin.error()));
   const auto catalog = change_keyspace(context, options, *admin, [&]() -> Result<topology::Catalog> {
-    if (alteration->copies != 0) {
+    if (alteration->copies != 0 || !alteration->region_copies.empty()) {
       const admin::Members members(TRY(endpoints_of(options.target)));
       const admin::Survey survey = TRY(members.survey_of_links());
       TRY(admin::check_keeps_service(survey, *alteration));
@@ -316,9 +345,8 @@ void add_keyspace(CLI::App& app, Context& context) {
           "--mode", created->mode,
           "cp: linearizable, needs a quorum; ap: eventually consistent, can stay available in a network partition")
       ->required();
-  create_verb->add_option("--copies,--replication-factor", created->copies, "Replication factor (default: 3)")
-      ->check(at_least_one(fmt::format("the replication factor must be from 1 to {}, and at most the number of nodes",
-                                       limits::members_max)));
+  add_replication_factor(*create_verb, {created->copies, created->region_copies},
+                         "Replicas of each partition (default: 3), or per region, such as us=3,eu=3,asia=0");
   create_verb->add_option("--partitions", created->partitions, "Number of partitions (default: 1 for cp, 16 for ap)")
       ->check(at_least_one("a keyspace needs at least 1 partition"));
   create_verb->add_option("--read", created->read, read_help);
@@ -362,11 +390,10 @@ void add_keyspace(CLI::App& app, Context& context) {
   alter_verb->add_option("keyspace", altered->name, "Keyspace name")->required();
   alter_verb->add_option("--read", altered->read, read_help);
   alter_verb->add_option("--write", altered->write, "Default consistency level for writes");
-  alter_verb
-      ->add_option("--copies,--replication-factor", altered->copies,
-                   "New replication factor; replicas are added or removed online")
-      ->check(at_least_one(fmt::format("the replication factor must be from 1 to {}, and at most the number of nodes",
-                                       limits::members_max)));
+  add_replication_factor(*alter_verb, {altered->copies, altered->region_copies},
+                         "New replication factor, such as 5 or us=3,eu=3; replicas are added or removed online");
+  alter_verb->add_flag("--any-region", altered->allows_any_region,
+                       "Give up the numbers per region, and allow the data in every region");
   alter_verb->add_option("--redis-db", altered->redis_db, "Redis database number for SELECT, or none");
   refuse_empty(alter_verb->add_option("--leader-region", altered->leader_region,
                                       "cp: region of the preferred leaders, or none; also rebalances the keyspace"),

@@ -138,7 +138,8 @@ void add_sim(CLI::App& app, Context& context) {
   for (const auto& known : chaos::storm::extra_switches) extras.emplace(known.name);
   verb->add_option("--with", options->extra,
                    "Extra scenario to add to the usual random faults (default: chosen by the seed). "
-                   "`outages` checks availability under faults that stay; see docs/design/testing.md")
+                   "`outages` checks availability under faults that stay, and `residency` does so with replicas per "
+                   "region; see docs/design/testing.md")
       ->check(CLI::IsMember(extras));
   verb->add_option("--jobs", options->jobs, "Number of seeds to run in parallel (default: one per core)")
       ->check(CLI::Range(std::size_t{1}, jobs_max));

@@ -28,6 +28,7 @@
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
 #include "server/metrics.h"
+#include "topology/region_copies.h"
 
 namespace rift::cli {
 namespace {
@@ -278,6 +279,8 @@ void print_table(const admin::Survey& survey) {
   for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
     write_out("{}\n", health::what_can_fail(survey, keyspace));
     if (keyspace.mode == Mode::ap) print_upkeep(survey, name);
+    if (!keyspace.region_copies.empty())
+      write_out("  replicas per region: {}\n", topology::to_string(keyspace.region_copies));
     if (!keyspace.leader_region.empty()) write_out("  prefers leaders in {}\n", keyspace.leader_region);
   }
 }

@@ -10,6 +10,7 @@
 #include "node/admin/hearing.h"
 #include "node/map/replica_factory.h"
 #include "node/node.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 #include "topology/verify.h"
 #include "wire/keys.h"
@@ -204,6 +205,9 @@ Result<topology::Catalog> Node::readable_by_all(Result<topology::Catalog> change
   // Without that list, a lost owner counts in every region.
   if (!peers_.demands(wire::Feature::resync_reports) && !topology::names_lost_owners(*map_.catalog()))
     topology::omit_lost_owners(*changed);
+  if (topology::names_region_copies(*changed) && !topology::names_region_copies(*map_.catalog()) &&
+      !peers_.demands(wire::Feature::region_copies))
+    return fail(Code::not_ready, "replicas per region need the current release on all nodes; upgrade and start them");
   if (topology::names_regions(*changed) && !topology::names_regions(*map_.catalog())) {
     if (const auto older = peers_.lacking(wire::Feature::regions, *changed); !older.empty())
       return fail(Code::invalid, names_of(older) + " must be upgraded first: earlier releases do not support regions");

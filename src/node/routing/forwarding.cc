@@ -10,6 +10,7 @@
 #include "node/routing/placement.h"
 #include "node/routing/router.h"
 #include "topology/owners.h"
+#include "topology/region_copies.h"
 #include "topology/regions.h"
 #include "wire/node_messages.h"
 
@@ -82,10 +83,19 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
   }
   const NodeId target = target_of(request, keyspace.mode, partition);
   const bool may_be_fallback = loop_.hosts(partition.id) && topology::is_active(*map_.catalog(), options_.self) &&
-                               may_use_fallback(request.verb, request.level, keyspace.sloppy);
+                               may_use_fallback(request.verb, request.level, keyspace.sloppy) &&
+                               topology::may_store(*map_.catalog(), keyspace, options_.self);
   if (target == NodeId() && may_be_fallback) {
     MARK(env_.recorder, "node.stands_in");
     return serve(std::move(origin), std::move(request), keyspace);
+  }
+  if (target == NodeId() && request.level == Level::local_majority &&
+      !topology::may_store(*map_.catalog(), keyspace, options_.self)) {
+    const std::string why =
+        fmt::format("{} keeps no replicas in {} ({})", keyspace.name,
+                    topology::region_of(*map_.catalog(), options_.self), topology::to_string(keyspace.region_copies));
+    return requests_.answer(origin, refuse(request.id, Code::level_unreachable, why,
+                                           "use MAJORITY, or connect to a region that has replicas"));
   }
   if (target == NodeId() && request.level == Level::local_majority) {
     const std::string why =

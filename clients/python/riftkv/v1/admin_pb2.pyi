@@ -30,11 +30,12 @@ ROLE_UNSPECIFIED: Role
 ROLE_WRITE: Role
 
 class AlterKeyspaceRequest(_message.Message):
-    __slots__ = ["copies", "drops_redis_db", "ends_restore", "first_partition", "leader_region", "moves", "name", "read", "redis_db", "write"]
+    __slots__ = ["copies", "drops_redis_db", "drops_region_copies", "ends_restore", "first_partition", "leader_region", "moves", "name", "read", "redis_db", "region_copies", "write"]
     class Moves(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
         __slots__ = []
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DROPS_REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    DROPS_REGION_COPIES_FIELD_NUMBER: _ClassVar[int]
     ENDS_RESTORE_FIELD_NUMBER: _ClassVar[int]
     FIRST_PARTITION_FIELD_NUMBER: _ClassVar[int]
     LEADER_REGION_FIELD_NUMBER: _ClassVar[int]
@@ -45,9 +46,11 @@ class AlterKeyspaceRequest(_message.Message):
     NAME_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    REGION_COPIES_FIELD_NUMBER: _ClassVar[int]
     WRITE_FIELD_NUMBER: _ClassVar[int]
     copies: int
     drops_redis_db: bool
+    drops_region_copies: bool
     ends_restore: bool
     first_partition: int
     leader_region: str
@@ -55,8 +58,9 @@ class AlterKeyspaceRequest(_message.Message):
     name: str
     read: _kv_pb2.Level
     redis_db: int
+    region_copies: _containers.RepeatedCompositeFieldContainer[RegionShare]
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ..., ends_restore: bool = ..., first_partition: _Optional[int] = ..., leader_region: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., copies: _Optional[int] = ..., moves: _Optional[_Union[AlterKeyspaceRequest.Moves, str]] = ..., redis_db: _Optional[int] = ..., drops_redis_db: bool = ..., ends_restore: bool = ..., first_partition: _Optional[int] = ..., leader_region: _Optional[str] = ..., region_copies: _Optional[_Iterable[_Union[RegionShare, _Mapping]]] = ..., drops_region_copies: bool = ...) -> None: ...
 
 class AlterKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -191,7 +195,7 @@ class ConflictsResponse(_message.Message):
     def __init__(self, losses: _Optional[_Iterable[_Union[ConcurrentLoss, _Mapping]]] = ..., next: _Optional[bytes] = ...) -> None: ...
 
 class CreateKeyspaceRequest(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "era_min", "grace", "leader_region", "merge", "mode", "name", "partitions", "read", "redis_db", "restoring", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "era_min", "grace", "leader_region", "merge", "mode", "name", "partitions", "read", "redis_db", "region_copies", "restoring", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
@@ -204,6 +208,7 @@ class CreateKeyspaceRequest(_message.Message):
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     READ_FIELD_NUMBER: _ClassVar[int]
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
+    REGION_COPIES_FIELD_NUMBER: _ClassVar[int]
     RESTORING_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
@@ -220,11 +225,12 @@ class CreateKeyspaceRequest(_message.Message):
     partitions: int
     read: _kv_pb2.Level
     redis_db: int
+    region_copies: _containers.RepeatedCompositeFieldContainer[RegionShare]
     restoring: bool
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., era_min: _Optional[int] = ..., leader_region: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., partitions: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., era_min: _Optional[int] = ..., leader_region: _Optional[str] = ..., region_copies: _Optional[_Iterable[_Union[RegionShare, _Mapping]]] = ...) -> None: ...
 
 class CreateKeyspaceResponse(_message.Message):
     __slots__ = ["catalog"]
@@ -516,7 +522,7 @@ class KeyPart(_message.Message):
     def __init__(self, node: _Optional[int] = ..., hlc: _Optional[int] = ..., value: _Optional[bytes] = ..., delta: _Optional[int] = ...) -> None: ...
 
 class Keyspace(_message.Message):
-    __slots__ = ["atomic", "copies", "durability", "grace", "id", "leader_region", "merge", "mode", "name", "partitions", "read", "redis_db", "regional_read", "regional_write", "restoring", "sloppy", "wall_clock", "write"]
+    __slots__ = ["atomic", "copies", "durability", "grace", "id", "leader_region", "merge", "mode", "name", "partitions", "read", "redis_db", "region_copies", "regional_read", "regional_write", "restoring", "sloppy", "wall_clock", "write"]
     ATOMIC_FIELD_NUMBER: _ClassVar[int]
     COPIES_FIELD_NUMBER: _ClassVar[int]
     DURABILITY_FIELD_NUMBER: _ClassVar[int]
@@ -531,6 +537,7 @@ class Keyspace(_message.Message):
     REDIS_DB_FIELD_NUMBER: _ClassVar[int]
     REGIONAL_READ_FIELD_NUMBER: _ClassVar[int]
     REGIONAL_WRITE_FIELD_NUMBER: _ClassVar[int]
+    REGION_COPIES_FIELD_NUMBER: _ClassVar[int]
     RESTORING_FIELD_NUMBER: _ClassVar[int]
     SLOPPY_FIELD_NUMBER: _ClassVar[int]
     WALL_CLOCK_FIELD_NUMBER: _ClassVar[int]
@@ -547,13 +554,14 @@ class Keyspace(_message.Message):
     partitions: _containers.RepeatedCompositeFieldContainer[Partition]
     read: _kv_pb2.Level
     redis_db: int
+    region_copies: _containers.RepeatedCompositeFieldContainer[RegionShare]
     regional_read: _kv_pb2.Level
     regional_write: _kv_pb2.Level
     restoring: bool
     sloppy: bool
     wall_clock: bool
     write: _kv_pb2.Level
-    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., leader_region: _Optional[str] = ..., regional_read: _Optional[_Union[_kv_pb2.Level, str]] = ..., regional_write: _Optional[_Union[_kv_pb2.Level, str]] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., name: _Optional[str] = ..., mode: _Optional[_Union[Mode, str]] = ..., copies: _Optional[int] = ..., read: _Optional[_Union[_kv_pb2.Level, str]] = ..., write: _Optional[_Union[_kv_pb2.Level, str]] = ..., durability: _Optional[_Union[Durability, str]] = ..., partitions: _Optional[_Iterable[_Union[Partition, _Mapping]]] = ..., atomic: bool = ..., sloppy: bool = ..., wall_clock: bool = ..., merge: _Optional[_Union[Merge, str]] = ..., grace: bool = ..., redis_db: _Optional[int] = ..., restoring: bool = ..., leader_region: _Optional[str] = ..., regional_read: _Optional[_Union[_kv_pb2.Level, str]] = ..., regional_write: _Optional[_Union[_kv_pb2.Level, str]] = ..., region_copies: _Optional[_Iterable[_Union[RegionShare, _Mapping]]] = ...) -> None: ...
 
 class Lag(_message.Message):
     __slots__ = ["bytes", "more", "time_ms"]
@@ -739,6 +747,14 @@ class RecoverResponse(_message.Message):
     CATALOG_FIELD_NUMBER: _ClassVar[int]
     catalog: Catalog
     def __init__(self, catalog: _Optional[_Union[Catalog, _Mapping]] = ...) -> None: ...
+
+class RegionShare(_message.Message):
+    __slots__ = ["copies", "region"]
+    COPIES_FIELD_NUMBER: _ClassVar[int]
+    REGION_FIELD_NUMBER: _ClassVar[int]
+    copies: int
+    region: str
+    def __init__(self, region: _Optional[str] = ..., copies: _Optional[int] = ...) -> None: ...
 
 class ReplicaStatus(_message.Message):
     __slots__ = ["applied", "commit", "comparisons", "counters", "debts", "hints", "history", "holdups", "last", "last_change", "leader", "learners", "mode", "name", "partition", "peers", "pending", "role", "settled", "term", "voters"]
