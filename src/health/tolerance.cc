@@ -157,6 +157,13 @@ std::map<std::string, std::ptrdiff_t> regional_margins_of(const Survey& survey, 
       }
       lost.clear();
     }
+    // A region that is losing all its replicas needs a majority of the next ones.
+    const auto next = topology::by_region(survey.catalog, sets.back());
+    for (const auto& [region, nodes] : present) {
+      if (group.mode == Mode::cp || next.contains(region)) continue;
+      const bool is_met = are_on_one_side(survey, group, nodes, sets.back(), region);
+      margins[region] = std::min(margins[region], is_met ? tolerance_of(survey, group, sets.back()).spare : -1);
+    }
   }
   for (const std::string& region : unfilled) margins.erase(region);
   return margins;

@@ -23,7 +23,7 @@ from riftkv.v1 import admin_pb2
 def content(rift: Shell, keyspace: str) -> list[tuple[str, str]]:
     """By a scan, which shares no code with backups."""
     lines = rift(f"scan --ks {keyspace} --limit 1000000").splitlines()
-    return sorted((line.split()[0], line.split()[1]) for line in lines)
+    return sorted((words[0], words[1] if len(words) > 1 else "") for words in map(str.split, lines))
 
 
 def keyspace_in(answer: Any, name: str) -> Any:

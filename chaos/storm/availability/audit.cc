@@ -172,15 +172,7 @@ Audit::Service Audit::run(const std::string& when, const health::Survey& survey)
 }
 
 void Audit::add_probes(NodeId id, const topology::Catalog& map, const topology::Keyspace& keyspace) {
-  model::Faults faults = situation_.faults(map);
-  // A node that has missed the arrival of a member, or of its new disk, must not trust it.
-  for (const auto& [node, known] : maps_) {
-    for (const auto& [other, member] : map.members) {
-      const topology::Member* seen = known.member(other);
-      const topology::Member* own = maps_.contains(other) ? maps_.at(other).member(other) : nullptr;
-      if (seen == nullptr || seen->disk != (own != nullptr ? own : &member)->disk) faults.cuts.emplace(node, other);
-    }
-  }
+  const model::Faults faults = situation_.faults_and_distrust(map);
   const auto add = [&](const RequestKind& kind, Level level, const std::vector<PartitionId>& partitions,
                        Duration staleness) {
     const std::string stem =

@@ -104,6 +104,21 @@ model::Faults Situation::faults(const topology::Catalog& map) const {
   return now;
 }
 
+model::Faults Situation::faults_and_distrust(const topology::Catalog& map) const {
+  std::map<NodeId, topology::Catalog> maps;
+  for (const NodeId id : running_members())
+    cluster_.node(id).admin().catalog([&](Result<topology::Catalog> known) { maps[id] = MUST(std::move(known)); });
+  model::Faults now = faults(map);
+  for (const auto& [node, known] : maps) {
+    for (const auto& [other, member] : map.members) {
+      const topology::Member* seen = known.member(other);
+      const topology::Member* own = maps.contains(other) ? maps.at(other).member(other) : nullptr;
+      if (seen == nullptr || seen->disk != (own != nullptr ? own : &member)->disk) now.cuts.emplace(node, other);
+    }
+  }
+  return now;
+}
+
 topology::Catalog Situation::map() const {
   if (auto newest = cluster_.catalog()) last_map_ = std::move(*newest);
   return last_map_;
@@ -178,7 +193,7 @@ void Situation::end_procedure() {
 model::Replicas Situation::left_unfinished(const topology::Keyspace& keyspace,
                                            const topology::Partition& partition) const {
   const topology::Catalog now = map();
-  const model::Faults lasting = faults(now);
+  const model::Faults lasting = faults_and_distrust(now);
   const auto works = [&](NodeId id) { return !lasting.hanging.contains(id) && !lasting.full.contains(id); };
   const auto awaited_by = [&](NodeId id) {
     std::set<NodeId> others(partition.owners.begin(), partition.owners.end());

@@ -35,6 +35,9 @@ class Situation {
 
   // A node that runs, but has not joined with its present disk, counts as down.
   model::Faults faults(const topology::Catalog& map) const;
+  // A node that has missed the arrival of a member, or of its new disk, must not trust it. So that
+  // link counts as cut.
+  model::Faults faults_and_distrust(const topology::Catalog& map) const;
   model::Replicas replicas(const topology::Keyspace& keyspace, const topology::Partition& partition) const;
   bool is_healthy() const;
   bool is_partial() const { return is_partial_; }

@@ -144,12 +144,12 @@ Result<bool> Pull::ask(Turn& turn) {
   --pages_;
   for (Stripe& stripe : stripes_) skip_fetched_leaves(stripe);
   std::erase_if(stripes_, [](const Stripe& stripe) { return stripe.leaf == stripe.end; });
-  std::size_t wanted = std::min(pages_max() - std::min(pages_max(), pages_), pages_at_once_max);
-  while (stripes_.size() - pages_under_way() < wanted && split_idle_stripe()) continue;
+  // Each reply whose ask() is still to come keeps a stripe for itself.
+  const std::size_t wanted = std::min(pages_max(), pages_ + pages_at_once_max);
+  while (stripes_.size() < wanted && split_idle_stripe()) continue;
   for (Stripe& stripe : stripes_) {
-    if (wanted == 0 || !stripe.is_idle()) continue;
+    if (pages_ >= std::min(wanted, stripes_.size()) || !stripe.is_idle()) continue;
     TRY(send_page(stripe, turn));
-    --wanted;
     ++pages_;
   }
   return !stripes_.empty();

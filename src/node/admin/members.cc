@@ -248,7 +248,7 @@ void Node::follow_resyncs() {
       if (!holds(partition.owners, options_.self) || !loop_.hosts(partition.id)) continue;
       const Replica& replica = *loop_.replica(partition.id);
       if (keyspace.mode == Mode::cp) {
-        if (!loop_.runs(partition.id) || !votes_under_leader(options_.self, replica))
+        if (!loop_.runs(partition.id) || !votes_under_leader(*map_.view(), replica))
           found.behind.push_back(partition.id);
         continue;
       }

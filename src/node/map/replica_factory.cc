@@ -8,6 +8,7 @@
 #include "base/coding.h"
 #include "base/hash.h"
 #include "base/limits.h"
+#include "base/node_list.h"
 #include "cp/members/quorum_recovery.h"
 #include "cp/repair/repair.h"
 #include "cp/replica.h"
@@ -294,9 +295,17 @@ void prepare_stop(Mode mode, Replica& replica, Turn& turn) {
 
 NodeId leader_known_to(const Replica& replica) { return static_cast<const cp::CpReplica&>(replica).raft().leader(); }
 
-bool votes_under_leader(NodeId self, const Replica& replica) {
+// A leader without a quorum steps down, unless voters whose disks hang still answer it. The peers
+// cannot tell that from the map while the voters differ from the owners.
+bool votes_under_leader(const topology::View& view, const Replica& replica) {
   const raft::Raft& raft = static_cast<const cp::CpReplica&>(replica).raft();
-  return raft.leader() != NodeId() && raft.config() != nullptr && raft.config()->is_voter(self);
+  if (raft.leader() == NodeId() || raft.config() == nullptr || !raft.config()->is_voter(view.self)) return false;
+  const auto hangs = [&](NodeId voter) { return view.hanging.contains(voter); };
+  const auto works = [&](NodeId voter) { return holds(view.reachable, voter) && !hangs(voter); };
+  const auto is_stalled = [&](const std::vector<NodeId>& voters) {
+    return std::ranges::any_of(voters, hangs) && 2 * std::ranges::count_if(voters, works) <= std::ssize(voters);
+  };
+  return !is_stalled(raft.config()->voters) && !is_stalled(raft.config()->outgoing);
 }
 
 Result<env::Range> data_range(Mode mode, PartitionId partition, env::Reader& reader) {

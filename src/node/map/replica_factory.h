@@ -75,7 +75,7 @@ void prepare_stop(Mode mode, Replica& replica, Turn& turn);
 
 // Precondition: it is a cp replica. 0: it knows no leader.
 NodeId leader_known_to(const Replica& replica);
-bool votes_under_leader(NodeId self, const Replica& replica);  // likewise
+bool votes_under_leader(const topology::View& view, const Replica& replica);  // likewise
 // The store range of a partition's values, and the store key of the catalog. Both change when a cp
 // replica installs a snapshot.
 Result<env::Range> data_range(Mode mode, PartitionId partition, env::Reader& reader);

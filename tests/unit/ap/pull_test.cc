@@ -93,7 +93,7 @@ TEST(ApPull, LeavesRoomForWritesOnASlowLineToAnotherRegion) {
     c.must(1, kit::put("small", "v"), Level::all);
     EXPECT_LT(c.now() - began, milliseconds(160 + 150)) << i;
   }
-  EXPECT_GT(c.counter(3, "keys"), 5'000U);
+  EXPECT_GT(c.counter(3, "keys"), 3'000U);  // one page per round trip brings 800
   EXPECT_LT(c.counter(3, "keys"), 20'000U);
 }
 

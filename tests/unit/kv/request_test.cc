@@ -74,7 +74,7 @@ TEST(Validate, RefusesUnknownEnumerators) {
   request.level = static_cast<Level>(4);
   EXPECT_EQ(refusal(request), Code::invalid);
   request = cas_absent("k", "v");
-  request.condition.kind = static_cast<Condition::Kind>(6);
+  request.condition.kind = static_cast<Condition::Kind>(10);
   EXPECT_EQ(refusal(request), Code::invalid);
 }
 
