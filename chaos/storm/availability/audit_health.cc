@@ -70,9 +70,9 @@ Audit::Service Audit::check_readiness() {
       const auto ready = health::check_serves(status, map, name);
       if (ready.has_value() == (*is_served && !is_excused)) continue;
       const auto may_underrate = [&, id = id, &keyspace = keyspace](const topology::Partition& it) {
-        return !holds(it.owners, id) &&
-               (situation_.is_partial() ||
-                (keyspace.mode == Mode::cp && !situation_.replicas(keyspace, it).others.empty()));
+        const model::Replicas replicas = situation_.replicas(keyspace, it);
+        const bool has_other_voters = !replicas.others.empty() || !replicas.refilling.empty();
+        return !holds(it.owners, id) && (situation_.is_partial() || (keyspace.mode == Mode::cp && has_other_voters));
       };
       if (!ready && (std::ranges::any_of(keyspace.partitions, may_underrate) || may_read_from_hanging_disks(keyspace)))
         continue;

@@ -79,6 +79,7 @@ void Freshness::forget() {
   open_.clear();
   proofs_.clear();
   since_.reset();
+  last_sent_ = Time::min();  // the new state needs a proof at once
 }
 
 }  // namespace rift::cp
