@@ -5,6 +5,7 @@
 #include "node/map/replica_factory.h"
 #include "node/node.h"
 #include "wire/keys.h"
+#include "wire/node_messages.h"
 #include "wire/records.h"
 
 namespace rift::node {
@@ -12,6 +13,8 @@ namespace {
 
 constexpr Duration stop_patience = std::chrono::seconds(2);
 constexpr Duration stop_poll = std::chrono::milliseconds(20);
+// For a peer's answer to a farewell, beside two round trips.
+constexpr Duration farewell_patience = std::chrono::milliseconds(200);
 // The least time that the sync of the clean-stop mark gets.
 constexpr Duration mark_patience = std::chrono::milliseconds(100);
 
@@ -67,6 +70,7 @@ void Node::begin() {
 
 void Node::stop(Task done) {
   router_.stop();
+  say_farewell();
   loop_.run([this](Turn& turn) {
     loop_.for_each(turn, [](Replica& replica, Turn& round) { prepare_stop(replica.status().mode, replica, round); });
   });
@@ -74,6 +78,28 @@ void Node::stop(Task done) {
   loop_.call_at(now + stop_poll, [this, give_up = now + stop_patience, done = std::move(done)]() mutable {
     wait_until_idle(give_up, std::move(done));
   });
+}
+
+// The node refuses what peers forward until they have heard this. Then they ask another replica.
+void Node::say_farewell() {
+  if (!map_.catalog() || !has_feature(options_.protocol, wire::Feature::farewell)) return;
+  const std::vector<NodeId> older = peers_.lacking(wire::Feature::farewell, *map_.catalog());
+  for (const NodeId peer : map_.view()->reachable) {
+    if (peer == options_.self || holds(older, peer)) continue;
+    loop_.outbox().add(peer, env::Lane::data, PartitionId(), wire::encode_message(wire::Farewell()));
+    farewells_due_[peer] = loop_.now().steady + farewell_patience + 2 * map_.view()->round_trip(peer);
+  }
+}
+
+void Node::on_farewell(NodeId from, bool is_answer) {
+  if (is_answer) return void(farewells_due_.erase(from));
+  router_.avoid(from, loop_.now().steady + stop_patience + mark_patience);
+  loop_.outbox().add(from, env::Lane::data, PartitionId(), wire::encode_message(wire::Farewell{.is_answer = true}));
+  loop_.schedule_round();
+}
+
+bool Node::awaits_farewells() const {
+  return std::ranges::any_of(farewells_due_, [&](const auto& it) { return loop_.now().steady < it.second; });
 }
 
 // Requests that came before the stop may still be in the inbox: after a pause of the process, they
@@ -89,7 +115,8 @@ bool Node::is_idle() const {
 // other nodes carry them out.
 void Node::wait_until_idle(Time give_up, Task done) {
   const Time now = loop_.now().steady;
-  if (is_idle() && (now >= give_up || (!router_.has_forwards() && !transactions_.is_busy()))) {
+  const bool awaits_others = router_.has_forwards() || transactions_.is_busy() || awaits_farewells();
+  if (is_idle() && (now >= give_up || !awaits_others)) {
     leave_clean_mark(give_up, std::move(done));
   } else if (now >= give_up) {
     LOG_WARN(env_.log, "node.unclean_stop",

@@ -130,7 +130,16 @@ void fields(auto& io, Is<Publication> auto& m) {
   io.bytes(2, m.message);
 }
 
-using NodeMessage = std::variant<Forward, ForwardReply, MapPull, MapPush, Ping, PingAck, Publication>;
+// The sender is stopping, and asks for no more forwarded requests. The answer follows the last one
+// on the data lane. Since protocol version 10.
+struct Farewell {
+  static constexpr unsigned kind = 29;
+  bool is_answer = false;
+  friend bool operator==(const Farewell&, const Farewell&) = default;
+};
+void fields(auto& io, Is<Farewell> auto& m) { io.scalar(1, m.is_answer); }
+
+using NodeMessage = std::variant<Forward, ForwardReply, MapPull, MapPush, Ping, PingAck, Publication, Farewell>;
 Bytes encode_message(const NodeMessage& message);
 
 // Whether `starts` has 1 to hello_starts_max numbers, each with a lower counter than the one

@@ -28,6 +28,7 @@ enum class Feature : std::uint8_t {
   bounded_commits = 10,  // TxnMessage::writers and the phases for commit records, likewise
   // Partition::lost and resynced_copies in the map; what replicas and pings tell of resyncs.
   resync_reports = 10,
+  farewell = 10,           // Farewell
   region_copies = 10,      // Keyspace::region_copies in the map
   number_conditions = 10,  // Condition::number and its kinds, also in Raft entries and snapshots
 };

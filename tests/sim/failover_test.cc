@@ -127,6 +127,28 @@ TEST(Failover, ANodeThatStopsRefusesWhatItHolds) {
   EXPECT_EQ(bank.outcomes[Outcome::not_done], 1U);
 }
 
+// The fifth node has no replica, and is far from the others.
+TEST(Failover, APlannedStopFailsNoForwardedApWrite) {
+  Bank bank(1);
+  MUST(bank.cluster.create_keyspace({.name = "carts", .mode = Mode::ap, .copies = 4, .partitions = 1}));
+  const std::vector<NodeId> owners = bank.cluster.catalog()->find("carts")->partitions.front().owners;
+  const NodeId far =
+      std::ranges::min(bank.cluster.ids(), {}, [&](NodeId id) { return std::ranges::count(owners, id); });
+  for (const NodeId owner : owners) bank.cluster.network().set_quality(far, owner, {.delay = 80ms});
+  bank.world.run_for(2s);
+  SimNode& node = bank.cluster.node(owners.front());
+  bank.world.after(200ms, [&] { node.executor().post([&] { node.stop_cleanly([] {}); }); });
+  for (int i = 0; i < 100; ++i) {
+    bank.store.submit(
+        {.client = ++bank.clients, .node = far, .request = {.keyspace = "carts", .verb = Verb::put, .key = "k"}},
+        [&](const Response& response, Time) { ++bank.outcomes[response.outcome]; });
+    bank.world.run_for(10ms);
+  }
+  bank.world.run_for(1s);
+  EXPECT_FALSE(node.is_up());
+  EXPECT_EQ(bank.outcomes[Outcome::done], 100U);
+}
+
 TEST(Failover, ResetsAndFlappingLinksCauseNoElection) {
   Cluster::Options options;
   options.network.reconnect_max = 50ms;

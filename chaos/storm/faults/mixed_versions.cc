@@ -34,6 +34,7 @@ std::optional<Feature> feature_in(const wire::NodeMessage& message) {
   if (forward != nullptr && (is_regional(forward->request.level) || forward->request.max_staleness != Duration()))
     return Feature::regions;
   if (forward != nullptr && needs_bulk_protocol(forward->request)) return Feature::bulk;
+  if (is_one_of<wire::Farewell>(message)) return Feature::farewell;
   return is_one_of<wire::Publication>(message) ? std::optional(Feature::redis) : std::nullopt;
 }
 

@@ -135,6 +135,7 @@ void Node::link_up(NodeId peer, env::Lane lane) {
   if (lane == env::Lane::control) peers_.set_refusing(peer, false);
   if (peers_.set_expelled_by(peer, false)) router_.set_expelled_by(peers_.expelled_by());
   if (lane != env::Lane::data) return;
+  router_.stop_avoiding(peer);
   router_.leader_wait().link_up(peer);
   if (router_.leader_wait().is_active()) loop_.schedule_round();
 }
@@ -178,6 +179,8 @@ void Node::on_node_message(env::ConnectionId connection, NodeId from, const Byte
     on_map_push(connection, from, *push);
   } else if (auto* publication = std::get_if<wire::Publication>(&*decoded)) {
     if (env_.on_publication) env_.on_publication(std::move(publication->channel), std::move(publication->message));
+  } else if (const auto* farewell = std::get_if<wire::Farewell>(&*decoded)) {
+    on_farewell(from, farewell->is_answer);
   }
 }
 

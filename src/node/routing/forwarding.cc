@@ -47,12 +47,18 @@ void for_each_with_siblings(Response& response, void (*change)(Bytes& value, con
 
 }  // namespace
 
+bool Router::may_forward_to(NodeId peer, Mode mode) const {
+  if (peer == options_.self || !map_.view()->reaches(peer)) return false;
+  const auto avoided = avoided_until_.find(peer);
+  return mode == Mode::cp || avoided == avoided_until_.end() || avoided->second <= loop_.now().steady;
+}
+
 // Returns the leader of a cp partition if it is known and in reach, else the first owner in reach;
 // 0: none.
 NodeId Router::server_of(const topology::Partition& partition, Mode mode) const {
   // A dead leader counts as reachable until its pings are missed.
   const auto can_serve = [&](NodeId node) {
-    return node != options_.self && map_.view()->reaches(node) && (mode == Mode::ap || !leader_wait_.is_down(node));
+    return may_forward_to(node, mode) && (mode == Mode::ap || !leader_wait_.is_down(node));
   };
   // A peer that has not noticed that this node left the group may still name it as the leader.
   const auto leader = known_leaders_.find(partition.id);
@@ -68,7 +74,7 @@ NodeId Router::target_of(const Request& request, Mode mode, const topology::Part
   const bool is_any_apt = map_.view()->hanging.empty() || (mode == Mode::cp && !needs_any_replica(request));
   if (needs_leader || (is_any_apt && !topology::has_regions(*map_.catalog()))) return server_of(partition, mode);
   for (const NodeId owner : nearest_owners(*map_.view(), partition, request.level)) {
-    if (owner != options_.self && map_.view()->reaches(owner)) return owner;
+    if (may_forward_to(owner, mode)) return owner;
   }
   return mode == Mode::cp ? server_of(partition, mode) : NodeId();
 }
@@ -190,7 +196,7 @@ bool Router::forward_to_next_owner(OpenRequest& open, const Response& response) 
   const auto owners = nearest_owners(*map_.view(), *partition, open.copy->level);
   open.refused_by.push_back(open.forwarded_to);
   const auto next = std::ranges::find_if(owners, [&](NodeId owner) {
-    return owner != options_.self && map_.view()->reaches(owner) && !holds(open.refused_by, owner);
+    return may_forward_to(owner, open.arrival.kind.mode) && !holds(open.refused_by, owner);
   });
   if (next == owners.end()) return false;
   MARK(env_.recorder, "node.asked_next_owner");

@@ -29,6 +29,10 @@ class Router {
   void start() { has_started_ = true; }
   void stop() { is_stopping_ = true; }
   bool is_stopping() const { return is_stopping_; }
+  // An ap write that is on its way to a peer when that one exits has an unknown outcome, and cannot
+  // always be repeated. So a stopping peer gets no ap requests until `until`.
+  void avoid(NodeId peer, Time until) { avoided_until_[peer] = until; }
+  void stop_avoiding(NodeId peer) { avoided_until_.erase(peer); }
   // While it is not 0, clients are refused. See Peers::expelled_by().
   void set_expelled_by(NodeId peer) { expelled_by_ = peer; }
   void set_demanded(std::uint32_t protocol) { demanded_ = protocol; }  // see Peers::demands()
@@ -103,6 +107,7 @@ class Router {
   void forward(Origin origin, Request request, const topology::Keyspace& keyspace,
                const topology::Partition& partition);
   void send_forward(RequestId id, NodeId to, Request request);
+  bool may_forward_to(NodeId peer, Mode mode) const;
   NodeId server_of(const topology::Partition& partition, Mode mode) const;
   NodeId target_of(const Request& request, Mode mode, const topology::Partition& partition) const;
   bool forward_again(OpenRequest& open, const Response& response);
@@ -126,6 +131,7 @@ class Router {
   bool has_started_ = false;
   bool is_stopping_ = false;
   NodeId expelled_by_;
+  std::map<NodeId, Time> avoided_until_;
   Requests requests_;
   Meter meter_{options_.self, options_.slow_after, env_.log};
   std::map<SinkId, std::unique_ptr<ReplySink>> sinks_;

@@ -150,7 +150,7 @@ TEST(HostileMessages, NoGarbageCrashes) {
 }
 
 TEST(HostileMessages, UnknownKindsAreRefused) {
-  for (const unsigned number : {12U, 15U, 29U, 31U, 42U, 43U, 45U, 5000U})
+  for (const unsigned number : {12U, 15U, 30U, 31U, 42U, 43U, 45U, 5000U})
     expect_corruption(decode_message(peer_message(number, "")), std::to_string(number));
   expect_corruption(decode_message(Bytes()), "empty");
   expect_corruption(

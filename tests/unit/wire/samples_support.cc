@@ -242,6 +242,7 @@ std::vector<std::pair<std::string, Message>> messages() {
                            .reached = WallTime(std::chrono::milliseconds(4)),
                            .settled = true}},
       {"publication", Publication{.channel = "c", .message = "m"}},
+      {"farewell", Farewell{.is_answer = true}},
       {"snapshot_offer",
        SnapshotOffer{
            .term = Term(1),
