@@ -277,11 +277,14 @@ TEST_F(CompatCluster, AFolderWithOpenTransactionsEndsThemAsDecided) {
 }
 
 // Three transactions wrote to all eight partitions of bank. Then a fourth replica of carts was
-// given up, and the others resynced.
+// given up, and the others resynced. Then came replicas per region, and two conditions on a number.
 TEST_F(CompatCluster, AFolderWithShortCommitRecordsAndAnEndedLossOpensWhole) {
-  open(baseline_path("cluster.tar.xz", "aff4edf"));
-  EXPECT_EQ(run({"members", "torn"}).out, "bank: found 0 torn and 3 whole transactions across partitions\n");
+  open(baseline_path("cluster.tar.xz", "599a67f"));
+  EXPECT_EQ(run({"members", "torn"}).out, "bank: found 0 torn and 4 whole transactions across partitions\n");
   EXPECT_EQ(run({"get", "--ks", "bank", "k24"}).out, "3\n");
+  EXPECT_EQ(run({"get", "--ks", "bank", "covered"}).out, "yes\n");
+  EXPECT_THAT(run({"keyspace", "ls"}).out, testing::HasSubstr("replicas eu=2,us=0"));
+  EXPECT_EQ(run({"get", "--ks", "patients", "p"}).out, "v\n");
   ASSERT_EQ(run({"cluster", "kill", "n3"}).exit, 0);
   EXPECT_EQ(run({"get", "--ks", "carts", "k", "-c", "majority"}).out, "v\n");
 }
