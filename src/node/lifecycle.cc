@@ -87,19 +87,15 @@ void Node::say_farewell() {
   for (const NodeId peer : map_.view()->reachable) {
     if (peer == options_.self || holds(older, peer)) continue;
     loop_.outbox().add(peer, env::Lane::data, PartitionId(), wire::encode_message(wire::Farewell()));
-    farewells_due_[peer] = loop_.now().steady + farewell_patience + 2 * map_.view()->round_trip(peer);
+    router_.farewells().await_answer(peer, loop_.now().steady + farewell_patience + 2 * map_.view()->round_trip(peer));
   }
 }
 
 void Node::on_farewell(NodeId from, bool is_answer) {
-  if (is_answer) return void(farewells_due_.erase(from));
-  router_.avoid(from, loop_.now().steady + stop_patience + mark_patience);
+  if (is_answer) return router_.farewells().note_answer(from);
+  router_.farewells().note_stopping(from, loop_.now().steady + stop_patience + mark_patience);
   loop_.outbox().add(from, env::Lane::data, PartitionId(), wire::encode_message(wire::Farewell{.is_answer = true}));
   loop_.schedule_round();
-}
-
-bool Node::awaits_farewells() const {
-  return std::ranges::any_of(farewells_due_, [&](const auto& it) { return loop_.now().steady < it.second; });
 }
 
 // Requests that came before the stop may still be in the inbox: after a pause of the process, they
@@ -115,7 +111,8 @@ bool Node::is_idle() const {
 // other nodes carry them out.
 void Node::wait_until_idle(Time give_up, Task done) {
   const Time now = loop_.now().steady;
-  const bool awaits_others = router_.has_forwards() || transactions_.is_busy() || awaits_farewells();
+  const bool awaits_others =
+      router_.has_forwards() || transactions_.is_busy() || router_.farewells().awaits_answers(now);
   if (is_idle() && (now >= give_up || !awaits_others)) {
     leave_clean_mark(give_up, std::move(done));
   } else if (now >= give_up) {

@@ -120,7 +120,6 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void begin();
   void say_farewell();
   void on_farewell(NodeId from, bool is_answer);
-  bool awaits_farewells() const;
   void wait_until_idle(Time give_up, Task done);
   bool is_idle() const;
   bool may_stop_clean() const;
@@ -253,7 +252,6 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
     bool ends_losses = false;
   };
   MapChanges under_way_;
-  std::map<NodeId, Time> farewells_due_;  // the peers that have yet to answer
   struct OwnAddresses {
     std::string client;
     std::string peer;

@@ -135,7 +135,7 @@ void Node::link_up(NodeId peer, env::Lane lane) {
   if (lane == env::Lane::control) peers_.set_refusing(peer, false);
   if (peers_.set_expelled_by(peer, false)) router_.set_expelled_by(peers_.expelled_by());
   if (lane != env::Lane::data) return;
-  router_.stop_avoiding(peer);
+  router_.farewells().note_link_up(peer);
   router_.leader_wait().link_up(peer);
   if (router_.leader_wait().is_active()) loop_.schedule_round();
 }

@@ -49,8 +49,7 @@ void for_each_with_siblings(Response& response, void (*change)(Bytes& value, con
 
 bool Router::may_forward_to(NodeId peer, Mode mode) const {
   if (peer == options_.self || !map_.view()->reaches(peer)) return false;
-  const auto avoided = avoided_until_.find(peer);
-  return mode == Mode::cp || avoided == avoided_until_.end() || avoided->second <= loop_.now().steady;
+  return mode == Mode::cp || !farewells_.is_stopping(peer, loop_.now().steady);
 }
 
 // Returns the leader of a cp partition if it is known and in reach, else the first owner in reach;

@@ -101,8 +101,8 @@ void Router::answer(SinkId id, Response response) {
 
 Result<const topology::Keyspace*> Router::find_keyspace(const Request& request) const {
   const bool ends_own_txn = request.verb == Verb::two_phase && !request.forwarded;
-  if (is_stopping_ && !ends_own_txn) return fail(Code::not_ready, "this node is stopping");
-  if (!has_started_) return fail(Code::not_ready, "this node is starting");
+  if (is_stopping() && !ends_own_txn) return fail(Code::not_ready, "this node is stopping");
+  if (stage_ == Stage::starting) return fail(Code::not_ready, "this node is starting");
   if (!map_.catalog()) return fail(Code::not_ready, std::string(not_founded));
   const topology::Keyspace* keyspace = map_.catalog()->find(request.keyspace);
   if (keyspace != nullptr) return keyspace;
@@ -263,10 +263,10 @@ void Router::wait_for_leader(Request request) {
 void Router::end_leader_waits() {
   const Time now = loop_.now().steady;
   const auto leader_of = [this](PartitionId id) { return local_leader(id); };
-  for (Request& request : leader_wait_.take_ready(leader_of, is_stopping_ ? Time::max() : now)) {
+  for (Request& request : leader_wait_.take_ready(leader_of, is_stopping() ? Time::max() : now)) {
     const OpenRequest* open = requests_.find(request.id);
     if (open == nullptr) continue;  // it was cancelled, or its replica was removed
-    if (is_stopping_) {
+    if (is_stopping()) {
       finish(refuse(request.id, Code::not_ready, "this node is stopping"));
       continue;
     }

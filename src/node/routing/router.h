@@ -11,6 +11,7 @@
 
 #include "node/loop/shard_loop.h"
 #include "node/map/map_follower.h"
+#include "node/routing/farewells.h"
 #include "node/routing/forward_window.h"
 #include "node/routing/leader_wait.h"
 #include "node/routing/requests.h"
@@ -26,13 +27,10 @@ class Router {
   Router(Env& env, const Options& options, ShardLoop& loop, const MapFollower& map);
 
   // Requests are refused before start() and after stop().
-  void start() { has_started_ = true; }
-  void stop() { is_stopping_ = true; }
-  bool is_stopping() const { return is_stopping_; }
-  // An ap write that is on its way to a peer when that one exits has an unknown outcome, and cannot
-  // always be repeated. So a stopping peer gets no ap requests until `until`.
-  void avoid(NodeId peer, Time until) { avoided_until_[peer] = until; }
-  void stop_avoiding(NodeId peer) { avoided_until_.erase(peer); }
+  void start() { stage_ = std::max(stage_, Stage::serving); }
+  void stop() { stage_ = Stage::stopping; }
+  bool is_stopping() const { return stage_ == Stage::stopping; }
+  Farewells& farewells() { return farewells_; }
   // While it is not 0, clients are refused. See Peers::expelled_by().
   void set_expelled_by(NodeId peer) { expelled_by_ = peer; }
   void set_demanded(std::uint32_t protocol) { demanded_ = protocol; }  // see Peers::demands()
@@ -128,10 +126,10 @@ class Router {
   std::set<NodeId> regional_peers_;  // those with wire::Feature::regions
   std::uint32_t demanded_ = 0;
   Coordinate coordinate_;
-  bool has_started_ = false;
-  bool is_stopping_ = false;
+  enum class Stage : std::uint8_t { starting, serving, stopping };
+  Stage stage_ = Stage::starting;
   NodeId expelled_by_;
-  std::map<NodeId, Time> avoided_until_;
+  Farewells farewells_;
   Requests requests_;
   Meter meter_{options_.self, options_.slow_after, env_.log};
   std::map<SinkId, std::unique_ptr<ReplySink>> sinks_;
