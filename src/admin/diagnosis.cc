@@ -15,8 +15,10 @@
 #include "base/text.h"
 #include "health/symptoms.h"
 #include "kv/health_limits.h"
+#include "topology/moves.h"
 #include "topology/owners.h"
 #include "topology/region_copies.h"
+#include "topology/regions.h"
 
 namespace rift::admin {
 namespace {
@@ -207,12 +209,28 @@ void examine_replica_count(Examination& it, const topology::Keyspace& keyspace) 
   if (fewest == keyspace.copies) return;
   const topology::RegionCopies possible = topology::reduced_to_members(it.survey.catalog, keyspace.region_copies);
   const std::size_t nodes = possible.empty() ? topology::active_members(it.survey.catalog).size() : total_of(possible);
-  it.report(Severity::warning,
-            fmt::format("a partition of {} has only {} of {} replicas", keyspace.name, fewest, keyspace.copies),
-            nodes >= keyspace.copies
-                ? "rift keyspace rebalance " + keyspace.name
-                : fmt::format("add nodes, or rift keyspace alter {} --replication-factor {}; then rebalance",
-                              keyspace.name, possible.empty() ? std::to_string(nodes) : to_string(possible)));
+  it.report(
+      Severity::warning,
+      fmt::format("a partition of {} has only {} of {} replicas", keyspace.name, fewest, keyspace.copies),
+      nodes >= keyspace.copies
+          ? "rift keyspace rebalance " + keyspace.name
+          : fmt::format("add nodes, or rift keyspace alter {} --replication-factor {}; then rebalance", keyspace.name,
+                        possible.empty() ? std::to_string(nodes) : advise_region_copies(it.survey.catalog, possible)));
+}
+
+// A recovery may have to keep the data in a region that it was leaving.
+void examine_residency(Examination& it, const topology::Keyspace& keyspace) {
+  const topology::Catalog& map = it.survey.catalog;
+  for (const topology::Partition& partition : keyspace.partitions) {
+    for (const NodeId owner : topology::final_owners(partition)) {
+      if (topology::may_store(map, keyspace, owner)) continue;
+      return it.report(Severity::warning,
+                       fmt::format("{} has a replica on {}, but is to stay out of {}", keyspace.name, to_string(owner),
+                                   topology::region_of(map, owner)),
+                       fmt::format("once the regions have nodes for {}: rift keyspace rebalance {}",
+                                   to_string(keyspace.region_copies), keyspace.name));
+    }
+  }
 }
 
 void examine_data(Examination it) {
@@ -223,6 +241,7 @@ void examine_data(Examination it) {
       it.report(Severity::warning, name + " is unavailable because its restore has not finished",
                 "wait for `rift backup restore`, or run it again");
     if (!name.starts_with('_')) examine_replica_count(it, keyspace);
+    examine_residency(it, keyspace);
     if (keyspace.copies == 1 && it.survey.catalog.members.size() >= 3 && !name.starts_with('_'))
       it.report(Severity::warning, name + " has only one replica",
                 fmt::format("rift keyspace alter {} --replication-factor {}", name,

@@ -19,6 +19,8 @@ namespace {
 using json = nlohmann::ordered_json;
 
 constexpr std::string_view manifest_schema = "rift.backup_manifest/1";
+// For replicas per region. An earlier release would ignore them, and restore into any region.
+constexpr std::string_view regional_manifest_schema = "rift.backup_manifest/2";
 constexpr std::size_t manifest_bytes_max = 256 * limits::mebi;
 constexpr int manifest_depth_max = 16;
 
@@ -116,7 +118,7 @@ Result<void> check_names(const Manifest& manifest) {
 }
 
 Result<Manifest> to_manifest(json given) {
-  if (given.at("schema").get<std::string>() != manifest_schema)
+  if (const std::string schema = given.at("schema"); schema != manifest_schema && schema != regional_manifest_schema)
     return fail(Code::unsupported, "it was written by a newer release of RiftKV; use that release");
   const std::uint32_t crc = given.at("crc");
   given.erase("crc");
@@ -149,6 +151,7 @@ std::string to_text(const Manifest& manifest) {
   for (const SavedKeyspace& keyspace : manifest.keyspaces) {
     json one = to_json(keyspace.spec);
     if (!keyspace.spec.leader_region.empty()) one["leader_region"] = keyspace.spec.leader_region;
+    if (!keyspace.spec.region_copies.empty()) made["schema"] = regional_manifest_schema;
     for (const auto& [region, copies] : keyspace.spec.region_copies)
       one["region_copies"].push_back({{"region", region}, {"copies", copies}});
     for (const SavedPartition& partition : keyspace.partitions) one["partitions"].push_back(to_json(partition));

@@ -126,9 +126,9 @@ Result<Manifest> select(Manifest manifest, const RestoreOptions& options, const 
     return fail(Code::invalid, "--partitions applies to a single keyspace; choose it with --ks");
   for (SavedKeyspace& saved : manifest.keyspaces) {
     topology::KeyspaceSpec& spec = saved.spec;
+    TRY(set_replicas(spec, options));
     if (!options.new_name.empty()) spec.name = options.new_name;
     if (!options.new_name.empty()) spec.redis_db.reset();
-    TRY(set_replicas(spec, options));
     if (options.partitions != 0) spec.partitions = options.partitions;
     spec.is_restoring = true;
     for (const SavedPartition& partition : saved.partitions) {

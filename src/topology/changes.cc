@@ -89,7 +89,7 @@ Result<void> find_substitutes(Catalog& catalog, Keyspace& keyspace, NodeId leave
                   fmt::format("without {0} there are too few nodes in {1} for the replicas of {2}; add a "
                               "node there, or first run: rift keyspace alter {2} --replication-factor {3}",
                               to_string(leaver), region_of(catalog, leaver), keyspace.name,
-                              to_string(reduced_to_members(catalog, keyspace.region_copies))));
+                              advise_region_copies(catalog, keyspace.region_copies)));
     }
     if (substitute == NodeId()) {
       return fail(Code::invalid,
@@ -198,16 +198,20 @@ Result<std::uint32_t> alter_shares(const Catalog& catalog, Keyspace& keyspace, c
     return total_of(change.region_copies);
   }
   if (change.drops_region_copies) keyspace.region_copies.clear();
-  if (keyspace.region_copies.empty() || change.copies == 0 || change.copies == keyspace.copies) return change.copies;
+  if (keyspace.region_copies.empty() || change.copies == 0) return change.copies;
   return fail(Code::invalid, fmt::format("{} has replicas per region ({}). Give a number for each region, or add "
                                          "--any-region to allow its data in all of them",
                                          keyspace.name, to_string(keyspace.region_copies)));
 }
 
-// A node takes its replicas and hints along into its new region.
+// A node would take its replicas and hints along into its new region. It may not enter a region
+// with replicas either, because that could not be undone.
 Result<void> check_keeps_shares(const Catalog& catalog, NodeId node, const std::string& region) {
   for (const auto& [name, keyspace] : catalog.keyspaces) {
-    if (keyspace.region_copies.empty() || (!region.empty() && !may_store(catalog, keyspace, node))) continue;
+    const auto is_held = [&](const Partition& partition) { return holds(holders_of(partition), node); };
+    const bool has_data = may_store(catalog, keyspace, node) || std::ranges::any_of(keyspace.partitions, is_held);
+    const bool is_unrelated = !has_data && !region.empty() && copies_in(keyspace.region_copies, region) == 0;
+    if (keyspace.region_copies.empty() || is_unrelated) continue;
     return fail(Code::invalid,
                 fmt::format("{0} has replicas per region ({1}), so {2} must stay in {3}. Remove the node "
                             "and add it again, or first run: rift keyspace alter {0} --any-region",

@@ -85,6 +85,11 @@ RegionCopies reduced_to_members(const Catalog& catalog, RegionCopies shares) {
   return shares;
 }
 
+std::string advise_region_copies(const Catalog& catalog, const RegionCopies& shares) {
+  const RegionCopies possible = reduced_to_members(catalog, shares);
+  return total_of(possible) > 0 ? to_string(possible) : "REGION=N,...";
+}
+
 bool names_region_copies(const Catalog& catalog) {
   return std::ranges::any_of(catalog.keyspaces, [](const auto& named) { return !named.second.region_copies.empty(); });
 }

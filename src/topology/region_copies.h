@@ -19,6 +19,8 @@ Result<void> check_regions_can_hold(const Catalog& catalog, const RegionCopies& 
 Result<void> check_leader_has_share(const Keyspace& keyspace);
 // The same numbers, but none above the active members of its region.
 RegionCopies reduced_to_members(const Catalog& catalog, RegionCopies shares);
+// Those numbers as text for advice, or a placeholder if no replica would be left.
+std::string advise_region_copies(const Catalog& catalog, const RegionCopies& shares);
 // Whether the map has such a keyspace. Earlier releases refuse such a map.
 bool names_region_copies(const Catalog& catalog);
 

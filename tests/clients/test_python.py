@@ -159,8 +159,12 @@ def test_a_transaction_compares_numbers(client: riftkv.Client, value: str | None
             with pytest.raises(ConditionFailed, match="on the key b'number'$"):
                 txn.commit()
     for wrong in (None, "10", 1.5):
-        with pytest.raises(TypeError, match="pass an int"):
+        with pytest.raises(TypeError):
             bank.txn().if_at_least("number", wrong)
+        with pytest.raises(TypeError):
+            bank.txn().add("number", wrong)
+        with pytest.raises(TypeError):
+            bank.add("number", wrong)
 
 
 def test_a_transaction_tells_what_its_steps_have_left(client: riftkv.Client) -> None:

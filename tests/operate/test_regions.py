@@ -167,6 +167,7 @@ def test_a_keyspace_stays_in_the_regions_that_it_names(tmp_path: Path) -> None:
         assert spreads(rift, "bank") == spreads(rift, "carts") == {"asia us us"}
 
         rift("backup create saved --ks bank")
+        assert "rift.backup_manifest/2" in next(tmp_path.glob("**/saved/**/manifest*")).read_text()
         rift("backup restore saved --as same")
         assert spreads(rift, "same") == {"asia us us"}
         for words in "keyspace alter same --copies 4", "backup restore saved --as anywhere --copies 4":

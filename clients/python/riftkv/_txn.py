@@ -36,10 +36,10 @@ def unchanged(seen: Item) -> kv.Condition:
     return kv.Condition(version=seen.version.revision) if seen.found else kv.Condition(absent=kv.Absent())
 
 
-def _integer(number: int) -> int:
-    """Protobuf would take None for a condition that is not set."""
-    if not isinstance(number, int):
-        raise TypeError(f"pass an int, not a {type(number).__name__}")
+def integer(number: int | None) -> int:
+    """Protobuf refuses other types, but would take None for a field that is not set."""
+    if number is None:
+        raise TypeError("pass an int, not None")
     return number
 
 
@@ -90,19 +90,19 @@ class Builder:
 
     def if_less_than(self: Self, key: Data, number: int) -> Self:
         """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
-        return self._compare(key, kv.Condition(less_than=_integer(number)))
+        return self._compare(key, kv.Condition(less_than=integer(number)))
 
     def if_at_most(self: Self, key: Data, number: int) -> Self:
         """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
-        return self._compare(key, kv.Condition(at_most=_integer(number)))
+        return self._compare(key, kv.Condition(at_most=integer(number)))
 
     def if_greater_than(self: Self, key: Data, number: int) -> Self:
         """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
-        return self._compare(key, kv.Condition(greater_than=_integer(number)))
+        return self._compare(key, kv.Condition(greater_than=integer(number)))
 
     def if_at_least(self: Self, key: Data, number: int) -> Self:
         """Compares the value as a number. An absent key counts as 0, and other text fails the condition."""
-        return self._compare(key, kv.Condition(at_least=_integer(number)))
+        return self._compare(key, kv.Condition(at_least=integer(number)))
 
     def get(self: Self, key: Data) -> Self:
         return self._step(kv.Step(key=to_bytes(key), get=kv.GetOperation()))
@@ -111,7 +111,7 @@ class Builder:
         return self._step(kv.Step(key=to_bytes(key), put=kv.PutOperation(value=to_bytes(value), ttl_ms=to_ms(ttl))))
 
     def add(self: Self, key: Data, amount: int, *, ttl: float | None = None) -> Self:
-        return self._step(kv.Step(key=to_bytes(key), increment=kv.IncrementOperation(delta=amount, ttl_ms=to_ms(ttl))))
+        return self._step(kv.Step(key=to_bytes(key), increment=kv.IncrementOperation(delta=integer(amount), ttl_ms=to_ms(ttl))))
 
     def delete(self: Self, key: Data) -> Self:
         return self._step(kv.Step(key=to_bytes(key), delete=kv.DeleteOperation()))

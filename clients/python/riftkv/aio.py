@@ -35,7 +35,7 @@ from riftkv._errors import Failure, NotDone, Unknown
 from riftkv._load import load
 from riftkv._lock import Lock
 from riftkv._nodes import Nodes, check_endpoint
-from riftkv._txn import Builder, committed, operation_of, unchanged
+from riftkv._txn import Builder, committed, integer, operation_of, unchanged
 from riftkv._values import Committed, Data, Deleted, Item, Level, Range, Receipt, Retry, Version, Written, to_bytes, to_ms
 from riftkv._watch import Watch
 from riftkv.v1 import kv_pb2 as kv
@@ -289,7 +289,8 @@ class Keyspace:
 
         The sum of an ap counter includes only the increments that the coordinator has received.
         """
-        operation = self._operation(key, level, request_id, increment=kv.IncrementOperation(delta=amount, ttl_ms=to_ms(ttl)))
+        increment = kv.IncrementOperation(delta=integer(amount), ttl_ms=to_ms(ttl))
+        operation = self._operation(key, level, request_id, increment=increment)
         return await self._caller.call(operation, _if_done(operation.key, _sum), deadline, retry, sure)
 
     async def add_elements(self, key: Data, elements: Iterable[Data], *, level: Level = Level.UNSPECIFIED,

@@ -55,9 +55,10 @@ std::optional<Response> refuse_scan(const Core& core, const Request& request) {
                   "read the keys individually, or use a keyspace created without --atomic");
   }
   if (placement.read_level(request.level) != Level::one) {
-    return refuse(request.id, Code::unsupported,
-                  fmt::format("an ap keyspace supports scans only at level ONE, not at {}", to_string(request.level)),
-                  "scan with ONE, then read the important keys at a higher consistency level");
+    return refuse(
+        request.id, Code::unsupported,
+        fmt::format("an ap keyspace supports scans only at level ONE; this one asks for {}", to_string(request.level)),
+        "scan with ONE, then read the important keys at a higher consistency level");
   }
   if (!core.catching_up()) return std::nullopt;
   return refuse(request.id, Code::level_unreachable,

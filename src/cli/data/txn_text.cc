@@ -55,7 +55,7 @@ Result<Integer> number_of(const Statement& statement, const std::string& word) {
   Integer number = 0;
   const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
   if (error == std::errc() && end == word.data() + word.size()) return number;
-  return unclear(statement, "'" + word + "' is not a valid integer");
+  return unclear(statement, "'" + word + "' is not a valid integer of 64 bits");
 }
 
 std::optional<Condition::Kind> order_named(std::string_view sign) {
@@ -68,7 +68,7 @@ std::optional<Condition::Kind> order_named(std::string_view sign) {
 
 Result<Compare> compare_of(const Statement& statement, const Words& words) {
   Compare compare;
-  if (words.size() < 3) return unclear(statement, "expected a key and a condition");
+  if (words.size() < 3) return unclear(statement, "expected a key and a condition, with spaces between the words");
   compare.key = Bytes(words[1]);
   Condition& condition = compare.condition;
   const std::string& kind = words[2];

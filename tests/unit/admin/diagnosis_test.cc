@@ -34,6 +34,14 @@ TEST(Diagnosis, NamesOneCauseOnce) {
   EXPECT_EQ(problems_of(cluster), "the network is partitioned: n1 / n2 / n3 | the quorum is lost in bank");
 }
 
+TEST(Diagnosis, NamesAReplicaInARegionThatIsToHaveNone) {
+  health::Survey survey = Reported(Mode::cp).survey();
+  for (auto& [node, member] : survey.catalog.members) member.region = node == n3 ? "asia" : "eu";
+  survey.catalog.keyspaces.at("bank").region_copies = {{.region = "eu", .copies = 3}};
+  EXPECT_THAT(diagnose(survey), testing::Contains(testing::Field(
+                                    &Diagnosis::cause, "bank has a replica on n3, but is to stay out of asia")));
+}
+
 TEST(Diagnosis, NamesTheStuckIntentsOfLeaders) {
   Reported cluster(Mode::cp);
   cluster.replica(n2).counters = {{"intents_stuck", 2}, {"intent_home", 2}, {"intent_age_ms", 4100}};

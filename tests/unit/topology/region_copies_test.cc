@@ -128,14 +128,16 @@ TEST(RegionCopies, TheLossOfARegionBringsNoDataIntoAnother) {
 TEST(RegionCopies, NeitherAPlainNumberNorALabelBringsDataIntoAnotherRegion) {
   const Catalog map = cluster_with("aaabb", Mode::cp, "a=2");
   KeyspaceAlteration plain{.name = {}, .read = {}, .write = {}, .copies = 2};
-  EXPECT_EQ(regions_of(MUST(altered(map, plain))), "aa");
-  plain.copies = 3;
   EXPECT_THAT(altered(map, plain).error().detail, HasSubstr("--any-region"));
+  plain.copies = 3;
   plain.drops_region_copies = true;
   EXPECT_EQ(regions_of(MUST(altered(map, plain))), "aab");
   EXPECT_THAT(label_member(map, NodeId(1), "b").error().detail, HasSubstr("n1 must stay in a"));
   EXPECT_FALSE(label_member(map, NodeId(4), ""));
+  EXPECT_FALSE(label_member(map, NodeId(4), "a"));
   EXPECT_TRUE(label_member(map, NodeId(4), "c"));
+  const Catalog moving = MUST(with_shares(cluster_with("ab", Mode::ap, "a=1"), shares("b=1")));
+  EXPECT_THAT(label_member(moving, NodeId(1), "c").error().detail, HasSubstr("n1 must stay in a"));
 }
 
 TEST(RegionCopies, AfterAnAbortTheMapNamesEveryRegionThatKeepsData) {
