@@ -61,9 +61,27 @@ struct StoredTable {
   }
 };
 
-// Returns all of the sorted `keys`, or none. If a MultiGet of RocksDB before 9.2 ends early, it
-// skips the blob reads, and returns blob references as values with the status OK. A read error ends
-// it early, and so does value_size_soft_limit, which must therefore stay unset.
+// A table with blob files is read key by key, because MultiGet mishandles them. In RocksDB 7.8, it
+// fails an assertion if a file's header is damaged. Before 9.2, it returns blob references as
+// values if a read error or value_size_soft_limit ends it early.
+bool has_blob_files(const Database& database, env::Table table) {
+  std::uint64_t files = 0;
+  return !database.db->GetIntProperty(database.family(table), rocksdb::DB::Properties::kNumBlobFiles, &files) ||
+         files > 0;
+}
+
+// These two return all of the sorted `keys`, or none.
+std::vector<env::Fetched> get_each(const Database& database, env::Table table, std::span<std::string> keys) {
+  std::vector<env::Fetched> fetched;
+  fetched.reserve(keys.size());
+  for (std::string& key : keys) {
+    auto value = StoredTable{.database = database, .table = table}.get_once(key, PageCache::use);
+    if (!value) return {};
+    fetched.push_back({.key = std::move(key), .value = std::move(*value)});
+  }
+  return fetched;
+}
+
 std::vector<env::Fetched> multi_get(const Database& database, env::Table table, std::span<std::string> keys) {
   const std::vector<rocksdb::Slice> wanted(keys.begin(), keys.end());
   std::vector<rocksdb::PinnableSlice> values(keys.size());
@@ -244,10 +262,11 @@ std::vector<env::Fetched> Database::get_many(env::Table table, std::vector<std::
   std::vector<env::Fetched> fetched;
   fetched.reserve(keys.size());
   std::size_t bytes = 0;
+  const auto read_group = !keys.empty() && has_blob_files(*this, table) ? get_each : multi_get;
   for (std::span rest(keys); !rest.empty() && bytes <= thresholds.get_many_bytes_soft;) {
     const auto group = rest.first(std::min(rest.size(), multi_get_keys_max));
     rest = rest.subspan(group.size());
-    for (env::Fetched& record : multi_get(*this, table, group)) {
+    for (env::Fetched& record : read_group(*this, table, group)) {
       bytes += record.value ? record.value->size() : 0;
       fetched.push_back(std::move(record));
     }

@@ -7,7 +7,9 @@
 #include <iterator>
 #include <set>
 
+#include "chaos/run/sim_store.h"
 #include "chaos/storm/availability/model.h"
+#include "chaos/storm/availability/residency.h"
 #include "chaos/storm/runner.h"
 #include "tests/kit/seeds.h"
 #include "tests/places.h"
@@ -43,6 +45,33 @@ TEST(Outages, ARegionWithoutReplicasStoresNothing) {
   }
   if (seeds < many) return;
   EXPECT_THAT(reached, testing::IsSupersetOf({"relocate_done", "recover_done", "member_removed"}));
+}
+
+// Each partition has two of the three nodes in us, so the third can be its fallback replica.
+TEST(Outages, ASloppyQuorumTakesNoFallbackFromARegionWithoutReplicas) {
+  sim::World world(1);
+  sim::Cluster::Options options;
+  options.nodes = 9;
+  options.network.geography = fault::three_continents(options.nodes);
+  sim::Cluster cluster(world, options);
+  MUST(cluster.found());
+  MUST(cluster.create_keyspace(
+      {.name = "carts", .mode = Mode::ap, .partitions = 8, .sloppy = true, .region_copies = {{"us", 2}}}));
+  world.run_for(std::chrono::seconds(3));
+  cluster.node(NodeId(1)).crash(sim::SimDisk::Crash::kill);
+  world.run_for(std::chrono::seconds(3));
+  run::SimStore store(cluster, {.retry = false}, Time());
+  std::uint32_t done = 0;
+  for (std::uint32_t i = 1; i <= 40; ++i) {
+    caller::Operation put{.keyspace = "carts", .verb = Verb::put, .key = Bytes(std::to_string(i))};
+    put.level = Level::majority;
+    store.submit({.client = i, .node = NodeId(2 + i % 8), .request = put},
+                 [&](const Response& response, Time) { done += response.outcome == Outcome::done ? 1 : 0; });
+  }
+  world.run_for(std::chrono::seconds(3));
+  EXPECT_EQ(done, 40U);
+  const auto kept = Residency(cluster).check(*cluster.catalog());
+  EXPECT_TRUE(kept) << kept.error().detail;
 }
 
 model::Nodes nodes_from(std::uint32_t first, std::uint32_t last) {

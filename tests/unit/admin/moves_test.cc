@@ -196,7 +196,7 @@ TEST(Rebalance, ThatFailsHalfwayHasAnUnknownOutcome) {
 
 TEST(TimeLeft, FollowsThePaceOfAllMovesAlsoWhenOneHasEnded) {
   const auto at = [](int seconds) { return Time(std::chrono::seconds(seconds)); };
-  const auto filled = [](std::uint64_t percent, std::vector<NodeId> silent = {}) {
+  const auto filled = [](std::uint64_t percent, const std::vector<NodeId>& silent = {}) {
     return Move{.keyspace = "k", .partition = "k/0", .from = {}, .to = {}, .filled_percent = percent, .silent = silent};
   };
   TimeLeft left;

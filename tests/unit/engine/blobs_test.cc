@@ -1,5 +1,6 @@
 #include "engine/blobs.h"
 
+#include <fstream>
 #include <thread>
 
 #include "base/rng.h"
@@ -44,6 +45,17 @@ class BlobStore : public Store {
     return sum;
   }
 };
+
+// No checksum covers that byte. A MultiGet of RocksDB 7.8 would end the process.
+TEST_F(BlobStore, ADamagedCompressionTypeIsReportedAsDamage) {
+  constexpr std::streamoff compression_at = 13;
+  close();
+  for (const auto& file : files(".blob"))
+    std::fstream(file, std::ios::in | std::ios::out | std::ios::binary).seekp(compression_at).put(0x11);
+  open();
+  EXPECT_TRUE(engine_->get_many(Table::state_ap, {key_of(1), key_of(2)}).empty());
+  EXPECT_EQ(engine_->get(Table::state_ap, key_of(1)).error().code, Code::corruption);
+}
 
 TEST_F(BlobStore, TheSizeOfARangeIncludesItsBlobsAndNoOthers) {
   EXPECT_GE(blob_bytes(), 40 * value_bytes);
