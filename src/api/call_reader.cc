@@ -70,17 +70,19 @@ void CallReader::report() {
 }
 
 // The calls of a connection take turns, so none of them may finish for long although the client
-// reads. The first look only begins the measurement.
-bool CallReader::waits_behind_other_calls() {
+// reads. Nor is the client to blame while this thread is too busy to serve its socket. The first
+// look only begins the measurement.
+bool CallReader::waits_for_the_node() {
   if (context_.answers->is_exceeded() || ++extensions_ > extensions_max) return false;
   const std::uint64_t before = std::exchange(delivered_bytes_, context_.sockets->delivered_bytes(peer_));
-  return extensions_ == 1 || delivered_bytes_ >= before + extension_bytes_min;
+  const bool was_served = std::exchange(polls_, context_.loop->polls()) != context_.loop->polls();
+  return extensions_ == 1 || !was_served || delivered_bytes_ >= before + extension_bytes_min;
 }
 
 void CallReader::drop_if_too_slow() {
   if (!reader_.is_too_slow()) return;
   if (!cancelled_at_) {
-    if (waits_behind_other_calls()) return reader_.note_progress();
+    if (waits_for_the_node()) return reader_.note_progress();
     cancelled_at_ = steady_now();
     context_.answers->count_refusal();
     call_.TryCancel();

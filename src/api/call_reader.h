@@ -29,7 +29,7 @@ class CallReader {
 
  private:
   void report();
-  bool waits_behind_other_calls();
+  bool waits_for_the_node();
   void drop_if_too_slow();
 
   const Context& context_;
@@ -45,6 +45,7 @@ class CallReader {
   std::vector<AnswerReservation> writing_places_;
   ReplyBudget::Share share_;           // for unsent_.unreserved
   std::uint64_t delivered_bytes_ = 0;  // of the connection, at the last extension
+  std::uint64_t polls_ = 0;            // of the loop, at the last extension
   int extensions_ = 0;                 // of the patience, since the last written message
   std::optional<Time> cancelled_at_;
   // A notification may arrive after the call has ended.

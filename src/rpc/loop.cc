@@ -85,7 +85,10 @@ void Loop::run() {
     handle(tag, ok);
     if (!after_each_drain_) continue;
     for (int i = 1; i < events_per_drain_max; ++i) {
-      if (queue_->AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC)) != grpc::CompletionQueue::GOT_EVENT) break;
+      if (queue_->AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC)) != grpc::CompletionQueue::GOT_EVENT) {
+        ++polls_;
+        break;
+      }
       if (!drops_events_) handle(tag, ok);
     }
     after_each_drain_();

@@ -81,6 +81,9 @@ class Loop {
   // Runs `task` after the current event, which may still use what the task destroys. Call this on
   // the polling thread only.
   void defer(Task task) { deferred_.push_back(std::move(task)); }
+  // How often a drain has emptied the queue. gRPC serves its sockets only then, so no peer can make
+  // progress while this stands still. Call it on the polling thread only.
+  std::uint64_t polls() const { return polls_; }
   // Whether the caller runs on the polling thread.
   bool is_inside() const { return std::this_thread::get_id() == thread_id_.load(std::memory_order_relaxed); }
 
@@ -93,6 +96,7 @@ class Loop {
   std::function<void()> after_each_drain_;
   bool drops_events_ = false;   // used by the polling thread only
   std::vector<Task> deferred_;  // used by the polling thread only
+  std::uint64_t polls_ = 0;     // used by the polling thread only
   std::thread thread_;
   // Set by the thread itself, because it may run before `thread_` is assigned.
   std::atomic<std::thread::id> thread_id_{};
