@@ -174,6 +174,10 @@ std::string TimeLeft::describe(const std::vector<Move>& moves, Time now) {
     if (!move.silent.empty()) first_left_ = 0;  // the move stands still, and its pace counts anew
     left += 100 - std::min<std::uint64_t>(move.filled_percent.value_or(100), 100);
   }
+  return describe(left, now);
+}
+
+std::string TimeLeft::describe(std::uint64_t left, Time now) {
   if (left >= first_left_) {
     began_ = now;
     first_left_ = left;

@@ -46,15 +46,17 @@ struct Departure {
 };
 Departure departure_of(const Survey& survey, NodeId node);
 
-// Estimates how long the moves of ap partitions still copy, from their pace since the first call.
+// Estimates how long moves, resyncs or hints still take, from their pace since the first call.
 class TimeLeft {
  public:
-  // Returns ", about 12 min left", or nothing while the pace is unknown.
+  // Returns ", about 12 min left", or nothing while the pace is unknown. `left` is the remaining
+  // work, in the same unit for all calls.
+  std::string describe(std::uint64_t left, Time now);
   std::string describe(const std::vector<Move>& moves, Time now);
 
  private:
   Time began_{};
-  std::uint64_t first_left_ = 0;  // percent, summed over the partitions
+  std::uint64_t first_left_ = 0;
 };
 
 // Ends a wait for partitions once they have made no progress for `limit`. Progress means that fewer

@@ -58,6 +58,7 @@ ReplicaStatus ApReplica::status() const {
       {"writes", counters.writes},
   };
   if (is_behind() && !is_behind_in_region()) status.counters["has_region_data"] = 1;
+  delivery_.report(status.counters);
   if (core_.placement.owner()) report_repair(status);
   report_damage(status);
   return status;

@@ -34,7 +34,9 @@ bool lacks_entries(const Group& group, NodeId node) {
 
 struct AwaitedHints {
   std::vector<NodeId> holders;
-  std::uint64_t keys = 0;  // a bulk hint has no count
+  std::uint64_t keys = 0;                         // a bulk hint has no count
+  std::optional<std::uint64_t> resync_percent{};  // of the slowest holder of a bulk hint
+  std::uint64_t resync_keys = 0;                  // that those holders have yet to go through
 };
 
 // Leaves out holders that cannot deliver. Otherwise one faulty node would make all others look bad.
@@ -48,14 +50,23 @@ AwaitedHints hints_for(const Survey& survey, const Group& group, NodeId node) {
     if (!survey.are_connected(holder, node) || disk_hangs(*survey.status(holder))) continue;
     hints.holders.push_back(holder);
     hints.keys += debt->keys;
+    const auto progress = replica.counters.find("resync_percent_" + to_string(node));
+    if (progress == replica.counters.end()) continue;
+    const std::uint64_t percent = std::min<std::uint64_t>(progress->second, 100);
+    hints.resync_percent = std::min(hints.resync_percent.value_or(percent), percent);
+    hints.resync_keys += (counter(replica, "keys") + counter(replica, "tombstones")) * (100 - percent) / 100;
   }
   return hints;
 }
 
+std::string describe_resync(const AwaitedHints& hints) {
+  return hints.resync_percent ? fmt::format(" (resync {} % done)", *hints.resync_percent) : "";
+}
+
 std::string describe_hints(const AwaitedHints& hints) {
   if (hints.holders.empty()) return {};
-  return fmt::format(": it waits for {} from {}", hints.keys == 0 ? "a resync" : counted(hints.keys, "hint"),
-                     names_of(hints.holders));
+  return fmt::format(": it waits for {} from {}{}", hints.keys == 0 ? "a resync" : counted(hints.keys, "hint"),
+                     names_of(hints.holders), describe_resync(hints));
 }
 
 std::string describe_lag(const Group& group, NodeId node) {
@@ -92,7 +103,8 @@ std::string describe_role(const Survey& survey, const Group& group, NodeId node)
   const ReplicaStatus& replica = found->second;
   if (replica.role == ReplicaRole::learner) return describe_progress(survey, group, node);
   if (replica.role == ReplicaRole::catching_up)
-    return fmt::format("is catching up in {}: it has {} so far", group.name, counted(counter(replica, "keys"), "key"));
+    return fmt::format("is catching up in {}: it has {} so far{}", group.name, counted(counter(replica, "keys"), "key"),
+                       describe_resync(hints_for(survey, group, node)));
   return fmt::format("has a replica that {} (role: {})", is_damaged(replica.role) ? "is damaged" : "does not count",
                      to_string(replica.role));
 }
@@ -121,6 +133,11 @@ std::vector<topology::LostOwner> unresolved_losses(const Survey& survey, const G
   const auto awaits = [](const auto& replica) { return counter(replica.second, "awaited_after_loss") > 0; };
   if (group.mode == Mode::cp || std::ranges::none_of(group.replicas, awaits)) return {};
   return lost_owners_of(*survey.catalog.find(group.keyspace), *survey.catalog.partition(group.partition));
+}
+
+std::uint64_t keys_to_deliver(const Survey& survey, const Group& group, NodeId node) {
+  const AwaitedHints hints = hints_for(survey, group, node);
+  return hints.keys + hints.resync_keys;
 }
 
 bool has_region_data(const ReplicaStatus& replica) { return counter(replica, "has_region_data") > 0; }

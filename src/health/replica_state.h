@@ -43,5 +43,7 @@ bool has_region_data(const ReplicaStatus& replica);
 // True if the replica may lack acknowledged writes because of a recovery or a replaced disk.
 // Precondition: the node has reported a replica of the group.
 bool is_outdated(const Survey& survey, const Group& group, NodeId node);
+// About how many keys the other replicas of an ap partition have yet to offer to this node.
+std::uint64_t keys_to_deliver(const Survey& survey, const Group& group, NodeId node);
 
 }  // namespace rift::health

@@ -15,6 +15,16 @@ std::uint64_t bytes_of(const std::vector<env::KeyValue>& page) {
   return sum;
 }
 
+SendWindow::Use use_of(bool is_full) { return is_full ? SendWindow::Use::full : SendWindow::Use::partial; }
+
+// About the size of the message.
+std::size_t offer_bytes_of(const auto& items) {
+  constexpr std::size_t item_bytes = 40;
+  std::size_t sum = 0;
+  for (const auto& item : items) sum += item.key.size() + item_bytes;
+  return sum;
+}
+
 }  // namespace
 
 void HintDelivery::observe(Turn& turn) {
@@ -38,20 +48,26 @@ Time HintDelivery::next(Time now) {
     if (!delivery.reachable) continue;
     if (delivery.due == Time::max() && book_.has_hints(target))
       delivery.due = now + core_.options.timers.delivery_delay;
-    first = std::min(first, delivery.due);
+    first = std::min({first, delivery.due, delivery.growth.due});
   }
   return first;
 }
 
 Result<void> HintDelivery::tick(Turn& turn) {
   for (auto& [target, delivery] : deliveries_) {
+    if (delivery.growth.due <= turn.now().steady) TRY(grow_batch(target, delivery, turn));
     if (!delivery.reachable || delivery.due > turn.now().steady) continue;
+    if (!delivery.batch.empty() && delivery.open == 0) {  // its keys were gone when it began
+      TRY(progressed(target, delivery, turn));
+      continue;
+    }
     if (!delivery.batch.empty()) {
       // A message was lost, the target cannot keep up, or replies take longer than the timer.
       MARK(turn.recorder(), "ap.delivery_stalled");
       delivery.backoff = std::min(std::max(delivery.backoff * 2, core_.options.timers.delivery_delay),
                                   core_.options.timers.delivery_backoff_max);
       delivery.due = turn.now().steady + core_.options.timers.delivery_stall + delivery.backoff;
+      delivery.growth = {};
       ask_again(target, delivery, turn);
       continue;
     }
@@ -64,21 +80,25 @@ void HintDelivery::abandon(OwnerDelivery& delivery, Time again) {
   delivery.batch.clear();
   delivery.open = 0;
   delivery.in_flight_bytes = 0;
-  delivery.page_bytes = 0;
+  delivery.growth = {};
   delivery.call_id = 0;
   delivery.question_id.reset();
   delivery.due = again;
 }
 
-bool HintDelivery::may_go_on(OwnerDelivery& delivery, std::uint64_t bytes, Turn& turn) {
+Time HintDelivery::charge(OwnerDelivery& delivery, Turn& turn) {
   const Time now = turn.now().steady;
-  if (delivery.repair_bytes > 0) {  // holds up only the bulk pass
-    const Time paid = core_.options.repair->charge(now, std::exchange(delivery.repair_bytes, 0),
-                                                   std::exchange(delivery.page_queued, {}));
+  const Cost cost = std::exchange(delivery.cost, {});
+  if (cost.repair_bytes > 0) {  // holds up only the bulk pass
+    const Time paid = core_.options.repair->charge(now, cost.repair_bytes, cost.queued);
     delivery.bulk.due = std::max(delivery.bulk.due, paid);
   }
-  const Time next = core_.options.handoff->charge(now, bytes);
-  if (next <= now) return true;
+  return core_.options.handoff->charge(now, cost.bytes);
+}
+
+bool HintDelivery::may_go_on(OwnerDelivery& delivery, Turn& turn) {
+  const Time next = charge(delivery, turn);
+  if (next <= turn.now().steady) return true;
   MARK(turn.recorder(), "ap.handoff_throttled");
   delivery.due = next;
   return false;
@@ -101,32 +121,43 @@ Result<void> HintDelivery::proceed(NodeId target, OwnerDelivery& delivery, Turn&
     abandon(delivery, Time::max());
     if (book_.rows(target) == 0) delivery.rows.cursor.clear();
     if (!choose_pass(target, delivery, turn.now().steady)) return {};
-    const bool more =
-        delivery.is_bulk_page ? TRY(take_bulk(target, delivery, turn)) : TRY(take_rows(target, delivery, turn));
-    if (!delivery.batch.empty()) return start_batch(target, delivery, turn);
+    if (delivery.pass().cursor.empty()) begin_pass(target, delivery, turn.now().steady);
+    delivery.page_end = delivery.pass().cursor;
+    const bool more = TRY(take_page(target, delivery, turn));
+    const auto further_pages = static_cast<std::size_t>(2 * core_.placement.round_trip(target) / page_spacing);
+    if (!delivery.batch.empty())
+      return start_batch(target, delivery, std::min(further_pages, batch_pages_max - 1), turn);
     if (more) {
       delivery.pass().cursor = delivery.page_end;
     } else {
       TRY(finish_pass(target, delivery, turn));
     }
-    if (!may_go_on(delivery, delivery.page_bytes, turn)) return {};
+    if (!may_go_on(delivery, turn)) return {};
   }
   delivery.due = turn.now().steady + Duration(1);
   return {};
 }
 
-void HintDelivery::begin_pass(Pass& pass, Time now) {
-  pass.begun = now;
-  pass.is_refused = false;
+// A bulk hint that is added during the pass needs another pass; finish_pass() sees that.
+void HintDelivery::begin_pass(NodeId target, OwnerDelivery& delivery, Time now) {
+  delivery.pass().begun = now;
+  delivery.pass().is_refused = false;
+  if (!delivery.is_bulk_page) return;
+  delivery.bulk.cursor = core_.records.range().first;
+  delivery.offer_queue = delivery.copy_queue = QueueTime();
+  delivery.bulk_generation = book_.begin_pass(target);
+}
+
+Result<bool> HintDelivery::take_page(NodeId target, OwnerDelivery& delivery, Turn& turn) {
+  return delivery.is_bulk_page ? take_bulk(target, delivery, turn) : take_rows(target, delivery, turn);
 }
 
 Result<bool> HintDelivery::take_rows(NodeId target, OwnerDelivery& delivery, Turn& turn) {
-  if (delivery.rows.cursor.empty()) begin_pass(delivery.rows, turn.now().steady);
   delivery.is_of_whole_copy = false;
-  const auto page = TRY(book_.page(turn, target, delivery.rows.cursor));
+  const auto page = TRY(book_.page(turn, target, delivery.page_end));
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';
-  delivery.page_bytes = bytes_of(page);
+  delivery.cost.bytes += bytes_of(page);
   for (const auto& [disk_key, value] : page) {
     auto key = TRY(wire::parse_hint_key(disk_key));
     const auto row = TRY(wire::decode_hint(value));
@@ -149,24 +180,16 @@ Result<bool> HintDelivery::take_rows(NodeId target, OwnerDelivery& delivery, Tur
 Result<bool> HintDelivery::take_bulk(NodeId target, OwnerDelivery& delivery, Turn& turn) {
   const auto bulk_hint = *book_.bulk_hint(target);
   delivery.is_of_whole_copy = bulk_hint.since == causal::Hlc();
-  // A bulk hint that is added during the pass needs another pass; finish_pass() sees that.
-  if (delivery.bulk.cursor.empty()) {
-    begin_pass(delivery.bulk, turn.now().steady);
-    delivery.bulk.cursor = core_.records.range().first;
-    delivery.offer_queue = delivery.copy_queue = QueueTime();
-    delivery.bulk_generation = book_.begin_pass(target);
-  }
-  const env::Range range{.first = delivery.bulk.cursor, .last = core_.records.range().last};
+  const env::Range range{.first = delivery.page_end, .last = core_.records.range().last};
   const std::size_t keys_per_round_trip = keys_per_page(core_, turn.now().steady) * pages_per_round_trip(core_, target);
-  const std::size_t keys_max =
-      delivery.is_of_whole_copy ? std::min(keys_per_round_trip, batch_keys_max) : batch_keys_max;
+  const std::size_t keys_max = delivery.is_of_whole_copy ? std::min(keys_per_round_trip, page_keys_max) : page_keys_max;
   const auto page = TRY(turn.scan(env::Table::state_ap, range, keys_max, limits::scan_page_bytes_max));
   if (page.empty()) return false;
   delivery.page_end = page.back().key + '\0';
-  delivery.page_bytes = bytes_of(page);
+  delivery.cost.bytes += bytes_of(page);
   // No level waits for a former owner, so even its offers can take their time.
   if (delivery.is_of_whole_copy && !core_.placement.owner())
-    delivery.repair_bytes += delivery.page_bytes + page.size() * look_cost_bytes;
+    delivery.cost.repair_bytes += bytes_of(page) + page.size() * look_cost_bytes;
   for (const env::KeyValue& row : page) {
     const Slot slot = TRY(core_.records.read(turn, row));
     if (!slot.held) continue;
@@ -209,19 +232,58 @@ Result<void> HintDelivery::finish_pass(NodeId target, OwnerDelivery& delivery, T
   return {};
 }
 
-Result<void> HintDelivery::start_batch(NodeId target, OwnerDelivery& delivery, Turn& turn) {
-  delivery.call_id = core_.new_call_id(1 + delivery.batch.size());
-  delivery.open = delivery.batch.size();
-  delivery.page_begun = turn.now().steady;
+Result<void> HintDelivery::start_batch(NodeId target, OwnerDelivery& delivery, std::size_t pages_left, Turn& turn) {
+  const Time now = turn.now().steady;
+  delivery.call_id = core_.new_call_id(1 + delivery.batch.size() + pages_left * page_keys_max);
+  delivery.open = 0;
   delivery.next_wanted = 0;
   delivery.in_flight_bytes = 0;
-  delivery.due = turn.now().steady + core_.options.timers.delivery_stall;
+  delivery.due = now + core_.options.timers.delivery_stall;
+  delivery.growth = pages_left > 0 ? Growth{.due = now + page_spacing, .pages_left = pages_left} : Growth{};
+  return announce(target, delivery, 0, turn);
+}
+
+// Further offers need room in the window, as copies do. They are also charged for their keys, which
+// bounds the items that a node holds for all its partitions and targets.
+Result<void> HintDelivery::grow_batch(NodeId target, OwnerDelivery& delivery, Turn& turn) {
+  const Time now = turn.now().steady;
+  const Time allowed = delivery.fills_window() ? now + page_spacing : charge(delivery, turn);
+  delivery.growth.due = std::max(allowed, delivery.pass().due);
+  if (delivery.growth.due > now) return {};
+  const std::size_t first = delivery.batch.size();
+  const bool more = TRY(take_page(target, delivery, turn));
+  MARK(turn.recorder(), "ap.batch_grows");
+  delivery.cost.bytes += (delivery.batch.size() - first) * look_cost_bytes;
+  const bool goes_on = more && --delivery.growth.pages_left > 0;
+  delivery.growth.due = goes_on ? now + page_spacing : Time::max();
+  TRY(announce(target, delivery, first, turn));
+  const std::span<Item> page = page_at(delivery, first);
+  if (!page.empty() && page.front().state == State::offered) delivery.growth.offered_bytes += offer_bytes_of(page);
+  return {};
+}
+
+Result<void> HintDelivery::announce(NodeId target, OwnerDelivery& delivery, std::size_t first, Turn& turn) {
+  if (first == delivery.batch.size()) return {};
+  delivery.open += delivery.batch.size() - first;
+  delivery.page_begun = turn.now().steady;
   // The owners have nearly all that a former owner holds.
   const bool offers = core_.placement.owner() || (delivery.is_bulk_page && core_.placement.number() > 0);
-  for (Item& item : delivery.batch) item.state = offers ? State::offered : State::wanted;
+  for (std::size_t index = first; index < delivery.batch.size(); ++index) {
+    delivery.batch[index].state = offers ? State::offered : State::wanted;
+    delivery.batch[index].sent_at = turn.now().steady;
+    delivery.batch[index].page = index - (index - first) % page_keys_max;
+  }
   if (!offers) return send_wanted(target, delivery, turn);
-  offer(target, delivery.call_id, delivery.batch, turn);
+  for (; first < delivery.batch.size(); first += page_keys_max)
+    offer(target, delivery.call_id + first, page_at(delivery, first), turn);
   return {};
+}
+
+// Returns the items of the offer that begins with `first`. Empty if none does.
+std::span<HintDelivery::Item> HintDelivery::page_at(OwnerDelivery& delivery, std::size_t first) {
+  std::size_t end = first;
+  while (end < delivery.batch.size() && delivery.batch[end].page == first) ++end;
+  return end > first ? std::span(delivery.batch).subspan(first, end - first) : std::span<Item>();
 }
 
 void HintDelivery::offer(NodeId target, std::uint64_t call_id, std::span<const Item> items, Turn& turn) {
@@ -240,8 +302,13 @@ void HintDelivery::offer(NodeId target, std::uint64_t call_id, std::span<const I
 
 // A repeated message has the same call id, so a reply to any of them counts.
 void HintDelivery::ask_again(NodeId target, OwnerDelivery& delivery, Turn& turn) {
-  const bool awaits_want = delivery.in_flight_bytes == 0;
-  if (awaits_want) return offer(target, delivery.call_id, delivery.batch, turn);
+  if (delivery.in_flight_bytes == 0) {
+    for (std::size_t first = 0; first < delivery.batch.size(); first += page_at(delivery, first).size()) {
+      const bool is_unanswered = delivery.batch[first].state == State::offered;
+      if (is_unanswered) offer(target, delivery.call_id + first, page_at(delivery, first), turn);
+    }
+    return;
+  }
   if (!delivery.question_id) delivery.question_id = core_.new_call_id();
   // If this copy waits for the target's disk, the reply to the question waits behind it.
   const auto item = std::find_if(delivery.batch.rbegin(), delivery.batch.rend(),
@@ -254,7 +321,7 @@ Result<void> HintDelivery::start_again(NodeId target, OwnerDelivery& delivery, T
   MARK(turn.recorder(), "ap.delivery_lost");
   std::erase_if(delivery.batch,
                 [](const Item& item) { return item.state == State::settled || item.state == State::refused; });
-  TRY(start_batch(target, delivery, turn));
+  TRY(start_batch(target, delivery, 0, turn));
   return progressed(target, delivery, turn);
 }
 
@@ -263,20 +330,25 @@ Result<void> HintDelivery::on_want(NodeId from, const wire::HintWant& want, Turn
   if (found == deliveries_.end() || found->second.batch.empty()) return {};
   OwnerDelivery& delivery = found->second;
   if (want.token == delivery.question_id) return start_again(from, delivery, turn);
-  if (want.token != delivery.call_id) return {};
-  for (const std::uint32_t index : want.wanted) {
-    if (index >= delivery.batch.size()) {
-      ++core_.counters.messages_dropped;
-      return {};
-    }
+  const std::uint64_t first = want.token - delivery.call_id;
+  const std::span<Item> page = page_at(delivery, first);
+  if (page.empty()) return {};
+  if (std::ranges::any_of(want.wanted, [&](std::uint32_t index) { return index >= page.size(); })) {
+    ++core_.counters.messages_dropped;
+    return {};
+  }
+  if (first > 0 && page.front().state == State::offered && delivery.growth.offered_bytes > 0) {
+    const std::size_t bytes = offer_bytes_of(page);
+    delivery.window.arrived(bytes, turn.now().steady - page.front().sent_at, use_of(delivery.fills_window()));
+    delivery.growth.offered_bytes -= bytes;
   }
   for (const std::uint32_t index : want.wanted) {
-    if (delivery.batch[index].state == State::offered) delivery.batch[index].state = State::wanted;
+    if (page[index].state == State::offered) page[index].state = State::wanted;
   }
-  for (Item& item : delivery.batch) {
+  for (Item& item : page) {
     if (item.state == State::offered) TRY(settle(from, delivery, item, turn));
   }
-  delivery.next_wanted = 0;
+  delivery.next_wanted = std::min(delivery.next_wanted, first);
   return progressed(from, delivery, turn);
 }
 
@@ -289,7 +361,7 @@ Result<void> HintDelivery::send_wanted(NodeId target, OwnerDelivery& delivery, T
       --delivery.open;
       continue;
     }
-    if (delivery.in_flight_bytes >= delivery.window.bytes()) return {};
+    if (delivery.in_flight_bytes > 0 && delivery.fills_window()) return {};
     TRY(send_copy(target, delivery, delivery.next_wanted, turn));
   }
   return {};
@@ -305,8 +377,8 @@ Result<void> HintDelivery::send_copy(NodeId target, OwnerDelivery& delivery, std
   item.bytes = item.key.size() + slot.held->payload.size();
   item.sent_at = turn.now().steady;
   delivery.in_flight_bytes += item.bytes;
-  delivery.page_bytes += item.bytes;
-  if (delivery.is_of_whole_copy) delivery.repair_bytes += item.bytes + copy_cost_bytes;
+  delivery.cost.bytes += item.bytes;
+  if (delivery.is_of_whole_copy) delivery.cost.repair_bytes += item.bytes + copy_cost_bytes;
   const Bytes message =
       wire::encode_message(wire::Store{.token = delivery.call_id + 1 + index,
                                        .reason = item.row ? wire::StoreReason::hint : wire::StoreReason::sync,
@@ -330,9 +402,7 @@ Result<void> HintDelivery::on_ack(NodeId from, const wire::StoreAck& ack, Turn& 
   // about what the target holds: it did not look at the copy.
   const bool is_refused = ack.result == wire::StoreResult::refused || ack.result == wire::StoreResult::clock_skew;
   if (!is_refused && ack.winner < item.stamp) return {};
-  const bool is_full = delivery.in_flight_bytes >= delivery.window.bytes();
-  delivery.window.arrived(item.bytes, turn.now().steady - item.sent_at,
-                          is_full ? SendWindow::Use::full : SendWindow::Use::partial);
+  delivery.window.arrived(item.bytes, turn.now().steady - item.sent_at, use_of(delivery.fills_window()));
   delivery.in_flight_bytes -= item.bytes;
   if (is_refused) {
     delivery.pass().is_refused = true;
@@ -362,16 +432,29 @@ Result<void> HintDelivery::progressed(NodeId target, OwnerDelivery& delivery, Tu
   delivery.pass().cursor = delivery.page_end;
   const bool had_copies = std::ranges::any_of(delivery.batch, [](const Item& item) { return item.bytes > 0; });
   QueueTime& queue = had_copies ? delivery.copy_queue : delivery.offer_queue;
-  if (delivery.is_of_whole_copy) delivery.page_queued = queue.of_page(turn.now().steady - delivery.page_begun);
-  const std::uint64_t page_bytes = delivery.page_bytes;
+  if (delivery.is_of_whole_copy) delivery.cost.queued = queue.of_page(turn.now().steady - delivery.page_begun);
   abandon(delivery, Time::max());
-  return may_go_on(delivery, page_bytes, turn) ? proceed(target, delivery, turn) : Result<void>();
+  return may_go_on(delivery, turn) ? proceed(target, delivery, turn) : Result<void>();
+}
+
+// Records are stored in the order of their keys' hashes, so the cursor shows the share.
+void HintDelivery::report(std::map<std::string, std::uint64_t>& counters) const {
+  for (const auto& [target, delivery] : deliveries_) {
+    if (!book_.bulk_hint(target) || !delivery.reachable) continue;
+    const auto is_passed = [&, &cursor = delivery.bulk.cursor](std::uint64_t percent) {
+      return core_.records.sums().begin_of(percent * Sums::leaf_count / 100) <= cursor;
+    };
+    std::uint64_t percent = 0;
+    while (percent < 99 && is_passed(percent + 1)) ++percent;
+    counters["resync_percent_" + to_string(target)] = percent;
+  }
 }
 
 void HintDelivery::check_invariants() const {
   for (const auto& [target, delivery] : deliveries_) {
     ASSERT(target != core_.self());
-    ASSERT(delivery.batch.size() <= batch_keys_max);
+    ASSERT(delivery.batch.size() <= batch_pages_max * page_keys_max);
+    ASSERT(!delivery.batch.empty() || delivery.growth.due == Time::max());
     ASSERT(delivery.batch.empty() || delivery.reachable);
     ASSERT(delivery.batch.empty() || delivery.due != Time::max());
     std::size_t open = 0;

@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "admin/moves.h"
 #include "base/node_list.h"
 #include "base/units.h"
 #include "chaos/live/network.h"
@@ -17,6 +18,7 @@
 #include "cli/data/data_hints.h"
 #include "client/admin.h"
 #include "health/quorum.h"
+#include "health/replica_state.h"
 #include "health/wording.h"
 
 namespace rift::cli {
@@ -40,6 +42,7 @@ struct RestartAnswer {
   NodeId node;
   std::vector<health::Obstacle> obstacles{};
   std::vector<std::string> notes{};  // what a yes does not cover
+  std::uint64_t keys_left = 0;       // that hints and resyncs have yet to deliver
   bool is_lasting() const { return std::ranges::any_of(obstacles, &health::Obstacle::is_lasting); }
 };
 
@@ -89,6 +92,11 @@ Result<RestartAnswer> check_once(const RestartCheck& check) {
   const bool is_stop = check.kind == RestartCheck::Kind::safe_to_stop;
   answer.obstacles = is_stop ? obstacles_to_stop(survey, answer.node) : obstacles_to_count(survey, answer.node);
   answer.notes = (is_stop ? notes_on_stop : notes_on_catch_up)(survey, answer.node);
+  for (const health::Group& group : survey.groups) {
+    for (const NodeId owner : group.owners) {
+      if (is_stop != (owner == answer.node)) answer.keys_left += keys_to_deliver(survey, group, owner);
+    }
+  }
   for (const std::string& name : check.except) {
     if (survey.catalog.find(name) == nullptr)
       return rift::fail(Code::invalid, fmt::format("--except: there is no keyspace '{}'", name));
@@ -122,13 +130,15 @@ Result<RestartAnswer> check_until_passed(const RestartCheck& check) {
   const auto begun = std::chrono::steady_clock::now();
   auto shown_at = begun;
   std::string shown;
+  admin::TimeLeft time_left;
   while (true) {
     auto answer = check_once(check);
     const auto now = std::chrono::steady_clock::now();
     if (!check.waits || !is_worth_waiting(answer) || now - begun >= limit) return answer;
     const std::string progress = answer ? reasons_of(answer->obstacles).front() : answer.error().detail;
+    const std::string left = answer ? time_left.describe(answer->keys_left, Time(now.time_since_epoch())) : "";
     if (now - shown_at >= progress_line_period && std::exchange(shown, progress) != progress) {
-      say(stderr, fmt::format("waiting ({}): {}\n", health::short_time(now - begun), progress));
+      say(stderr, fmt::format("waiting ({}{}): {}\n", health::short_time(now - begun), left, progress));
       shown_at = now;
     }
     std::this_thread::sleep_for(recheck_pause);

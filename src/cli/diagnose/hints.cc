@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/members.h"
+#include "admin/moves.h"
 #include "base/text.h"
 #include "base/wall.h"
 #include "cli/commands.h"
@@ -18,6 +19,7 @@
 #include "cli/diagnose/await_until.h"
 #include "cli/diagnose/converge.h"
 #include "cli/diagnose/upkeep_parts.h"
+#include "health/replica_state.h"
 
 namespace rift::cli {
 namespace {
@@ -57,6 +59,7 @@ struct HintReport {
   std::uint64_t under_way = 0;
   std::map<NodeId, std::string> silent;  // nodes that did not answer: their hints are unknown
   std::size_t moving = 0;                // partitions
+  std::uint64_t keys_left = 0;           // to deliver, by an estimate that includes bulk hints
   // By keyspace and node, the partitions that it keeps without owning them and without a hint.
   std::map<std::pair<std::string, NodeId>, std::size_t> handing_over;
   bool is_clear() const {
@@ -97,6 +100,7 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
     for (const NodeId owner : group.owners) {
       const auto& reply = survey.nodes.at(owner);
       if (!reply) report.silent[owner] = reply.error().detail;
+      report.keys_left += keys_to_deliver(survey, group, owner);
     }
     for (const auto& [node, reply] : survey.nodes) {  // fallback replicas hold hints for owners
       const bool may_keep =
@@ -162,7 +166,7 @@ void print_json(const HintReport& report) {
   write_json(value);
 }
 
-std::string hints_summary(const HintReport& report) {
+std::string hints_summary(const HintReport& report, const std::string& time_left) {
   if (report.moving > 0) return counted(report.moving, "partition") + " moving";
   if (!report.handing_over.empty()) return "former replicas are handing off their data";
   std::uint64_t keys = 0;
@@ -171,6 +175,8 @@ std::string hints_summary(const HintReport& report) {
     keys += entry.pending.keys;
     marks += entry.pending.dirty_since != WallTime() ? 1U : 0U;
   }
+  if (report.keys_left > 0 && report.silent.empty())
+    return fmt::format("{} to deliver{}", counted(report.keys_left, "key"), time_left);
   return fmt::format("{} key hints and {} bulk hints pending, {} requests in flight, {} nodes unreachable", keys, marks,
                      report.under_way, report.silent.size());
 }
@@ -183,8 +189,12 @@ Exit hints(const Context& context, const HintsOptions& options) {
   if (!configured) return show_error(context.format, configured.error(), "rift status" + options.target.flag());
   const auto deadline = steady_clock::now() + *limit;
   const auto endpoints = await_fresh_view(*configured);
+  admin::TimeLeft time_left;
+  const auto progress = [&](const HintReport& seen) {
+    return hints_summary(seen, time_left.describe(seen.keys_left, Time(steady_clock::now().time_since_epoch())));
+  };
   const auto report = await_until(
-      deadline, [&] { return look(options, endpoints); }, &HintReport::is_clear, hints_summary);
+      deadline, [&] { return look(options, endpoints); }, &HintReport::is_clear, progress);
   if (!report) return show_error(context.format, report.error(), "rift status" + options.target.flag());
   context.format == Format::json ? print_json(*report) : print(*report);
   return waits && !report->is_clear() ? Exit::not_done : Exit::done;

@@ -114,7 +114,7 @@ TEST(ApHints, T29DeliveryIsBoundedInMessagesAndBytes) {
   });
   c.heal_and_see();
   ASSERT_TRUE(c.rest_within(seconds(10)));
-  EXPECT_EQ(offered_most, HintDelivery::batch_keys_max);
+  EXPECT_EQ(offered_most, HintDelivery::page_keys_max);
   EXPECT_LE(in_flight_most, 54) << "one mebibyte of 20 kB copies";
 }
 
@@ -130,7 +130,7 @@ TEST(ApHints, T29AllTargetsShareTheBudgetOfTheNode) {
   const auto arrived = [&](std::uint32_t node) { return c.contents(node).size(); };
   EXPECT_GT(arrived(2), 0U);
   EXPECT_GT(arrived(3), 0U) << "neither waits for the end of the other";
-  EXPECT_LE(arrived(2) + arrived(3), 512U + 2 * HintDelivery::batch_keys_max) << "5 s, and a page for each begun";
+  EXPECT_LE(arrived(2) + arrived(3), 512U + 2 * HintDelivery::page_keys_max) << "5 s, and a page for each begun";
   EXPECT_TRUE(c.rest_within(seconds(15)));
   EXPECT_GE(c.at(1).recorder().marks().count("ap.handoff_throttled"), 1U);
 }

@@ -1,4 +1,4 @@
-// Pulls from another region, where many pages are under way at once.
+// Pulls and hints between regions, where many pages are under way at once.
 #include "ap/repair/pull.h"
 
 #include <gtest/gtest.h>
@@ -9,19 +9,23 @@
 namespace rift::ap {
 namespace {
 
-// n3 is 160 ms from the others. It has missed all writes, and no hint is left.
+// n3 is 160 ms from the others. It has missed all writes.
 class FarReplica : public RepairingCluster {
  public:
-  FarReplica()
-      : RepairingCluster(topology::Merge::lww, 3, [](NodeId node, ap::Options& options) {
+  explicit FarReplica(const Tuning& tuning = {}, const bool* has_new_disk = nullptr)
+      : RepairingCluster(topology::Merge::lww, 3, [=](NodeId node, ap::Options& options) {
           start_clean(node, options);
-          options.tuning = {};
+          options.tuning = tuning;
+          options.recovering = has_new_disk != nullptr && *has_new_disk;
         }) {
     split(kit::nodes_of({1, 2}), kit::nodes_of({3}));
   }
 
   void reconnect() {
     lose_hints(1);
+    reconnect_with_hints();
+  }
+  void reconnect_with_hints() {
     heal();
     const auto map = std::make_shared<const topology::Catalog>(catalog());
     for (const NodeId node : nodes()) {
@@ -33,6 +37,27 @@ class FarReplica : public RepairingCluster {
       }
       at(node).observe(std::make_shared<const topology::View>(std::move(view)));
     }
+  }
+
+  // Runs until n1 has no hints. Returns how long that took.
+  Duration deliver_hints() {
+    const Time began = now();
+    while (!ap(1).status().debts.empty() && now() < began + seconds(300)) run_for(milliseconds(10));
+    return now() - began;
+  }
+  std::map<std::string, std::string> values_of_n3() {
+    std::map<std::string, std::string> values;
+    for (const auto& [key, envelope] : contents(3)) values[key] = envelope.payload.to_string();
+    return values;
+  }
+  std::map<std::string, std::string> put_random_values(Rng& random) {
+    std::map<std::string, std::string> model;
+    for (std::uint64_t left = random.between(300, 3000); left > 0; --left) {
+      const std::string key = "k" + std::to_string(random.below(100'000));
+      model[key] = std::string(random.chance(0.005) ? 200'000 : random.below(200), static_cast<char>('a' + left % 26));
+      submit(NodeId(1), kit::put(key, model[key]));
+    }
+    return model;
   }
 
   // Runs until n3 says that it has all that another owner holds. Returns how long that took.
@@ -63,20 +88,14 @@ TEST(ApPull, EndsOnlyWhenEveryStripeIsFetchedAlthoughPagesAreLost) {
     SCOPED_TRACE(seed);
     Rng random(seed);
     FarReplica c;
-    std::map<std::string, std::string> model;
-    for (std::uint64_t left = random.between(300, 3000); left > 0; --left) {
-      const std::string key = "k" + std::to_string(random.below(100'000));
-      model[key] = std::string(random.chance(0.005) ? 200'000 : random.below(200), static_cast<char>('a' + left % 26));
-      c.submit(NodeId(1), kit::put(key, model[key]));
-    }
+    const auto model = c.put_random_values(random);
     c.reconnect();
     const double loss = seed % 2 == 0 ? 0.02 : 0;
     c.set_filter([&](NodeId, const Outgoing& message) {
       return (is<wire::Pull>(message) || is<wire::PullReply>(message)) && random.chance(loss);
     });
     c.fill_under_reads();
-    std::map<std::string, std::string> fetched;
-    for (const auto& [key, envelope] : c.contents(3)) fetched[key] = envelope.payload.to_string();
+    const auto fetched = c.values_of_n3();
     ASSERT_EQ(fetched.size(), model.size());
     EXPECT_TRUE(fetched == model);
   }
@@ -95,6 +114,72 @@ TEST(ApPull, LeavesRoomForWritesOnASlowLineToAnotherRegion) {
   }
   EXPECT_GT(c.counter(3, "keys"), 3'000U);  // one page per round trip brings 800
   EXPECT_LT(c.counter(3, "keys"), 20'000U);
+}
+
+constexpr Tuning only_hints{.compare_every = {}, .scrub_every = {}};
+
+TEST(ApFarHints, ThousandsArriveInASecond) {
+  FarReplica c(only_hints);
+  c.fill(1, 30'000, 100);
+  c.reconnect_with_hints();
+  EXPECT_LT(c.deliver_hints(), seconds(5));  // one page at a time takes 38 s
+  EXPECT_EQ(c.counter(3, "keys"), 30'000U);
+}
+
+TEST(ApFarHints, AResyncIsAsFastAndReportsItsProgress) {
+  bool has_new_disk = false;
+  FarReplica c(only_hints, &has_new_disk);
+  c.fill(1, 20'000, 100);
+  c.reconnect_with_hints();
+  c.deliver_hints();
+  c.crash(NodeId(3));
+  env::WriteBatch lost;
+  for (const env::Table table : {env::Table::meta, env::Table::state_ap})
+    lost.erase_range(table, std::string_view("\0", 1), "\xff");
+  MUST(c.at(3).store().apply(lost));
+  has_new_disk = true;
+  MUST(c.restart(NodeId(3)));
+  c.reconnect_with_hints();
+  std::set<std::uint64_t> percents;
+  for (int step = 0; step < 60; ++step) {
+    c.run_for(milliseconds(100));
+    percents.insert(counter(c.ap(1).status(), "resync_percent_n3"));
+  }
+  EXPECT_EQ(c.ap(3).status().role, ReplicaRole::owner);
+  EXPECT_EQ(c.counter(3, "keys"), 20'000U);
+  EXPECT_TRUE(std::ranges::any_of(percents, [](std::uint64_t it) { return it > 20 && it < 90; }));
+}
+
+TEST(ApFarHints, NoHintEndsBeforeItsKeyHasArrivedAlthoughMessagesAreLost) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    SCOPED_TRACE(seed);
+    Rng random(seed);
+    FarReplica c(only_hints);
+    const auto model = c.put_random_values(random);
+    c.reconnect_with_hints();
+    const double loss = seed % 3 == 0 ? 0 : 0.002;
+    c.set_filter([&](NodeId, const Outgoing& message) {
+      const bool is_about_a_page = is<wire::HintOffer>(message) || is<wire::HintWant>(message);
+      return random.chance(is_about_a_page ? 100 * loss : loss);
+    });
+    c.deliver_hints();
+    const auto delivered = c.values_of_n3();
+    ASSERT_EQ(delivered.size(), model.size());
+    EXPECT_TRUE(delivered == model);
+  }
+}
+
+TEST(ApFarHints, LeaveRoomForWritesOnASlowLine) {
+  FarReplica c(only_hints);
+  c.fill(1, 20'000, 100);
+  c.reconnect_with_hints();
+  c.set_rate(NodeId(1), NodeId(3), 200'000);
+  c.run_for(seconds(2));
+  for (int i = 0; i < 30; ++i) {
+    const Time began = c.now();
+    c.must(1, kit::put("small", "v"), Level::all);
+    EXPECT_LT(c.now() - began, milliseconds(160 + 300)) << i;
+  }
 }
 
 }  // namespace
