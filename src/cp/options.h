@@ -8,8 +8,8 @@
 #include "cp/snapshot/snapshot_reader.h"
 #include "cp/storage/compaction.h"
 #include "cp/watch/watches.h"
-#include "cp/write/write_queue.h"
 #include "raft/effects.h"
+#include "replica/pacing.h"
 #include "topology/view.h"
 
 namespace rift::cp {
@@ -30,7 +30,7 @@ struct Options {
   Revision before{};            // the group's first revision is the next one
   std::uint32_t refounded = 0;  // quorum recoveries that this group has been through
   // While this many entries are uncommitted, further writes wait in the write queue.
-  std::uint64_t uncommitted_entries_max = cp::uncommitted_entries_max;
+  std::uint64_t uncommitted_entries_max = pacing::window_entries;
   bool keeps_proof = false;  // of its freshness, even without reads (read/freshness.h)
   topology::ViewPtr view{};  // at the start; Core::view is the current one
   bool check_invariants = false;

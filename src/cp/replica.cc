@@ -89,7 +89,13 @@ void CpReplica::run(Turn& turn, Verb verb) {
   if (stopped_) return;
   core_.last_run = turn.now().steady;
   StoredLog log(core_.space, turn);
-  Round round{.turn = turn, .context = {.now = turn.now().steady, .log = log, .recorder = turn.recorder()}};
+  const pacing::Pace pace = writes_.pace(0, turn);
+  Round round{.turn = turn,
+              .context = {.now = turn.now().steady,
+                          .log = log,
+                          .recorder = turn.recorder(),
+                          .pause_end = pace.next_tick,
+                          .standbys_rest_until = pace.standbys_rest_until}};
   if (const raft::Config* config = core_.raft.config(); config != nullptr && core_.view) {
     const topology::View& view = *core_.view;
     core_.raft.set_round_trip(
@@ -302,7 +308,7 @@ void CpReplica::expire(Turn& turn) {
 Time CpReplica::next_duty(Time now) const {
   Time next = std::min(writes_.next_deadline(), reads_.next_deadline());
   if (core_.health == Health::good && core_.applier.index() < core_.raft.applicable())
-    next = apply_due_ == Time::max() ? now : std::min(next, apply_wake(now));
+    next = apply_due_ == Time::max() ? now : std::min(next, std::max(now, apply_due_));
   // The leader's own duties (leadership_, membership_) need no time here: each heartbeat is a tick.
   // sleep() ends those ticks, so it must know of every such duty.
   next = std::min({next, reads_.next_repeat(), watches_.next_wake(), upkeep_.next_wake(now), outgoing_.next_wake(now),

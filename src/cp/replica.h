@@ -104,8 +104,7 @@ class CpReplica final : public Replica {
   void send(raft::Effects& effects, Turn& turn);
 
   // applying.cc
-  bool gathers_to_apply(Time now);
-  Time apply_wake(Time now) const;
+  bool is_state_awaited() const;
   Result<void> apply_committed(Round& round);
   Result<void> compact_log(Round& round);
   void share_memory(const Turn& turn);

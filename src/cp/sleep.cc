@@ -6,9 +6,9 @@
 namespace rift::cp {
 namespace {
 
-constexpr int heartbeats_per_short_sleep = 10;
+using pacing::next_multiple;
 
-Time next_multiple(Duration span, Time after) { return Time((after.time_since_epoch() / span + 1) * span); }
+constexpr int heartbeats_per_short_sleep = 10;
 
 }  // namespace
 

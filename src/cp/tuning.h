@@ -19,7 +19,6 @@ struct Tuning {
   WatchLimits watch{};
   // per message; a larger entry travels alone
   std::size_t append_bytes_max = limits::entry_bytes_soft;
-  Duration standby_interval = std::chrono::milliseconds(5);  // see raft::Options
   // Entries between two comparisons of the state hash.
   std::uint64_t verify_every = 1024;
   // Time without an election after which leadership moves to the preferred leader.

@@ -28,6 +28,10 @@ struct Context {
   Time now;
   LogReader& log;
   Recorder* recorder = nullptr;  // for MARK: tests check that rare branches were reached
+  // Messages that no quorum needs may wait. A peer that is sent one now gets the next at this time.
+  Time pause_end = Time::min();
+  // The standbys get what is proposed now no earlier than this (standby.cc).
+  Time standbys_rest_until = Time::min();
 };
 
 struct Options {
@@ -43,8 +47,7 @@ struct Options {
   // Above this size, entries that are committed and durable leave the memory and are read back
   // from the store.
   std::size_t log_memory_bytes_max = 16 * limits::mebi;
-  // How long entries may be delayed for a voter that no majority needs (standby.cc). 0: never.
-  Duration standby_interval{};
+  bool has_standbys = false;      // whether voters that no majority needs may wait (standby.cc)
   bool check_invariants = false;  // after every verb; the simulator sets it
 };
 

@@ -163,7 +163,7 @@ Result<void> Raft::on(NodeId from, const PreVote& message, const Context& contex
   if (granted && gives_way_) give_way_to(from, message, context.now);
   // The sender misses the leader too, but cannot win: as a standby, it may lack the last entries.
   // A replica that has given way keeps its full timeout, or it would spoil the other's election.
-  if (!live && !fresh && gives_way_ && leader() != NodeId(0) && options_.standby_interval > Duration::zero())
+  if (!live && !fresh && gives_way_ && leader() != NodeId(0) && options_.has_standbys)
     election_timer_.hasten(context.now);
   if (auto* follower = std::get_if<Follower>(&state_); follower != nullptr && live)
     follower->refused[from] = {.request = message, .at = context.now};

@@ -6,13 +6,6 @@
 
 namespace rift::raft {
 
-std::optional<Time> Progress::awaited_since(LogIndex index) const {
-  for (const Sent& append : in_flight_) {
-    if (append.last > index) return append.at;
-  }
-  return std::nullopt;
-}
-
 bool Progress::may_send(std::size_t messages_max, std::size_t bytes_max) const {
   switch (state_) {
     case State::probe:
@@ -43,11 +36,11 @@ void Progress::sent(LogIndex last, std::size_t bytes, Time now) {
   in_flight_bytes_ += bytes;
 }
 
-void Progress::commit_sent(LogIndex commit, Time now) {
+void Progress::commit_sent(LogIndex commit, Time pause_end) {
   // The first append carries the commit index of an earlier leader. It must not delay the notice of
   // this leader's first commit.
   const bool is_first = commit_sent_ == LogIndex(0);
-  if (commit > commit_sent_ && !is_first) commit_sent_at_ = now;
+  if (commit > commit_sent_ && !is_first) notice_pause_end_ = pause_end;
   commit_sent_ = commit;
 }
 

@@ -36,21 +36,18 @@ class Progress {
   std::uint64_t read_position() const { return read_position_; }
   std::uint64_t read_sent() const { return read_sent_; }  // the newest one that it was sent
   LogIndex commit_sent() const { return commit_sent_; }
-  Time commit_sent_at() const { return commit_sent_at_; }
+  Time notice_pause_end() const { return notice_pause_end_; }
   std::size_t in_flight_messages() const { return in_flight_.size(); }
   std::size_t in_flight_bytes() const { return in_flight_bytes_; }
   // The time from sending the newest acknowledged entries to their acknowledgement: the network
   // both ways and the peer's disk. Nothing before the first acknowledgement.
   std::optional<Duration> ack_time() const { return ack_time_; }
 
-  // When the oldest unacknowledged entry above `index` was sent.
-  std::optional<Time> awaited_since(LogIndex index) const;
-
   bool may_send(std::size_t messages_max, std::size_t bytes_max) const;
   // An append always fits if nothing is in flight.
   bool has_room(std::size_t bytes, std::size_t bytes_max) const;
   void sent(LogIndex last, std::size_t bytes, Time now);  // an append that ends at `last`
-  void commit_sent(LogIndex commit, Time now);
+  void commit_sent(LogIndex commit, Time pause_end);
   void read_sent(std::uint64_t position) { read_sent_ = position; }
 
   // If the peer is a standby, it gets no entries and read rounds before this time (standby.cc).
@@ -102,9 +99,9 @@ class Progress {
   LogIndex next_;
   LogIndex added_;
   LogIndex commit_sent_;
-  // When a new commit index was last sent. The leader waits for a while after that before it sends
-  // a heartbeat only for the next one. The first one does not count.
-  Time commit_sent_at_{};
+  // After it has sent a new commit index, the leader sends no heartbeat only for the next one
+  // before this time.
+  Time notice_pause_end_{};
   bool probe_sent_ = false;
   std::uint64_t read_position_ = 0;
   std::uint64_t read_sent_ = 0;

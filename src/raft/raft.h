@@ -32,8 +32,6 @@ constexpr std::uint64_t term_step_max = std::uint64_t{1} << 48;
 // Further reads wait and share the next round.
 constexpr std::size_t read_rounds_in_flight_max = 2;
 constexpr std::size_t reads_pending_max = 64;  // rounds of reads that wait for a quorum
-// The minimum time between two heartbeats to a peer that only carry a new commit index.
-constexpr Duration commit_notice_interval = std::chrono::milliseconds(10);
 // How many entries a learner may lack when it becomes a voter.
 constexpr std::uint64_t promotion_lag_max = 1000;
 // How long the leader still sends to a removed peer once the removal is committed, so that the
@@ -85,9 +83,6 @@ class Raft {
   // Somebody waits for this peer (0: for every peer), not only for a quorum. So it gets the entries
   // and the read round so far without a standby's delay.
   void hurry(NodeId peer = NodeId(0));
-  // This node, in any group, has last proposed many writes together at that time. Under such load
-  // the standbys of all groups rest together, and longer. Call it before propose().
-  void note_load(Time at);
   Result<void> tick(const Context& context);  // due at next_wake(); earlier calls do no harm
   bool is_credible(Term term) const;          // whether a peer of this group can be in that term
   Result<void> log_durable(const SelfAck& ack, const Context& context);
@@ -221,7 +216,6 @@ class Raft {
     std::map<NodeId, Leaving> leaving{};
     // When the delayed messages of a standby must be sent.
     Time standby_due = Time::max();
-    Time loaded_at = Time::min();  // see note_load()
 
     // The newest read round that no further read can join.
     std::uint64_t sent_position() const { return read_position - (read_open ? 1 : 0); }
@@ -286,16 +280,15 @@ class Raft {
   Result<void> commit_to(LogIndex index, const Context& context);
   Result<void> settle_proposals(const Context& context);
   void append_own(EntryKind kind, Duration log_time, Bytes payload);
-  void send_heartbeat(NodeId to, Progress& progress, Time now);
+  void send_heartbeat(NodeId to, Progress& progress, const Context& context);
   // Time::max(): the peer knows of everything committed that it holds.
   Time commit_notice_due(const Progress& progress) const;
   LogIndex durable_at(const Leader& leader, NodeId voter) const;
 
   // standby.cc
   bool is_standby(NodeId node, const Progress& progress) const;
-  Time end_of_rest(const Progress& standby) const;
   bool is_owed_round(const Progress& progress) const;
-  void let_rest(Progress& progress, Time now) const;
+  void let_rest(Progress& progress, Time until) const;
 
   // idle.cc
   std::optional<Idle> idle_leader(const Leader& leader, Time now) const;

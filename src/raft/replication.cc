@@ -25,6 +25,9 @@ Result<Proposed> Raft::propose(std::span<const Proposal> proposals, const Contex
     return fail(Code::overloaded, "the Raft log has too many uncommitted bytes");
   }
   leader->uncommitted_bytes += bytes;
+  for (auto& [node, progress] : leader->peers) {
+    if (context.now >= progress.rests_until()) let_rest(progress, context.standbys_rest_until);
+  }
   const Proposed proposed{.term = hard_state_.term, .first = next(log_.last_index())};
   for (const Proposal& proposal : proposals) append_own(EntryKind::command, proposal.log_time, proposal.payload);
   maybe_check_invariants();
@@ -53,19 +56,16 @@ Result<void> Raft::send_to_peers(const Context& context) {
   if (leader.heartbeat_due || sends_round) leader.read_open = false;
   leader.standby_due = Time::max();
   for (auto& [node, progress] : leader.peers) {
-    const bool rests = context.now < end_of_rest(progress) && is_standby(node, progress);
+    const bool rests = context.now < progress.rests_until() && is_standby(node, progress);
     const bool sent = !rests && TRY(send_appends(node, progress, context));
     const bool asks = !rests && is_owed_round(progress);
     const bool notify = !sent && context.now >= commit_notice_due(progress);
-    if (leader.heartbeat_due || asks || notify) send_heartbeat(node, progress, context.now);
-    if (sent || asks) let_rest(progress, context.now);
-  }
-  // Only now: what was sent to the others may shorten a rest.
-  for (const auto& [node, progress] : leader.peers) {
+    if (leader.heartbeat_due || asks || notify) send_heartbeat(node, progress, context);
+    if (sent || asks) let_rest(progress, context.pause_end);
     const bool is_owed = progress.next() <= log_.last_index() || is_owed_round(progress);
-    if (!is_owed || context.now >= end_of_rest(progress)) continue;
+    if (!is_owed || context.now >= progress.rests_until()) continue;
     MARK(context.recorder, "raft.standby_waits");
-    leader.standby_due = std::min(leader.standby_due, end_of_rest(progress));
+    leader.standby_due = std::min(leader.standby_due, progress.rests_until());
   }
   leader.heartbeat_due = false;
   // A leader that is its own quorum waits for no echo.
@@ -79,14 +79,11 @@ Result<void> Raft::send_to_peers(const Context& context) {
 // frame and its reply for every commit would be half of all frames.
 Time Raft::commit_notice_due(const Progress& progress) const {
   if (progress.commit_sent() >= std::min(commit_, progress.match())) return Time::max();
-  Time due = progress.commit_sent_at() + commit_notice_interval;
-  // On a loaded node, a group may skip a wave. The groups that skip more send together.
-  if (const Time loaded = std::get<Leader>(state_).loaded_at; loaded != Time::min())
-    due = std::max(due, Time((loaded.time_since_epoch() / commit_notice_interval + 2) * commit_notice_interval));
-  return progress.next() <= log_.last_index() ? std::max(due, end_of_rest(progress)) : due;
+  const Time due = progress.notice_pause_end();
+  return progress.next() <= log_.last_index() ? std::max(due, progress.rests_until()) : due;
 }
 
-void Raft::send_heartbeat(NodeId to, Progress& progress, Time now) {
+void Raft::send_heartbeat(NodeId to, Progress& progress, const Context& context) {
   const auto& leader = std::get<Leader>(state_);
   const LogIndex commit = std::min(commit_, progress.match());
   // Do not send the number of an open round. Reads may still join it, and an echo of this
@@ -94,7 +91,7 @@ void Raft::send_heartbeat(NodeId to, Progress& progress, Time now) {
   const std::uint64_t position = leader.sent_position();
   pending_.send_now.push_back(
       {.to = to, .message = Heartbeat{.term = hard_state_.term, .commit = commit, .read_position = position}});
-  progress.commit_sent(commit, now);
+  progress.commit_sent(commit, context.pause_end);
   progress.read_sent(position);
 }
 
@@ -133,7 +130,7 @@ Result<bool> Raft::send_append(NodeId to, Progress& progress, Fill fill, const C
   }
   const LogIndex last(prev.value() + append.entries.size());
   progress.sent(last, bytes, context.now);
-  progress.commit_sent(std::min(commit_, last), context.now);
+  progress.commit_sent(std::min(commit_, last), context.pause_end);
   pending_.send_now.push_back({.to = to, .message = std::move(append)});
   return true;
 }

@@ -34,12 +34,6 @@ void TurnOutput::append(TurnOutput later) {
   gate.proposed += later.gate.proposed;
   gate.committed = std::max(gate.committed, later.gate.committed);
   move_to_end(later.gate.waiters, gate.waiters);
-  must_store = must_store || later.must_store;
-}
-
-void TurnOutput::clear_batch() {
-  batch.clear();
-  must_store = false;
 }
 
 void TurnOutput::clear_immediate() {
@@ -61,14 +55,7 @@ void TurnOutput::clear_effects() {
 Turn::Turn(Inputs inputs, TurnOutput& output)
     : inputs_(inputs), output_(output), marks_{.batch = output.batch.mark()} {}
 
-void Turn::note_must_store() {
-  output_.must_store = output_.must_store || (!may_wait_ && output_.batch.size() > marks_.batch.operations);
-  marks_.batch = output_.batch.mark();
-  may_wait_ = false;
-}
-
 void Turn::begin(PartitionId partition) {
-  note_must_store();  // a job may have written for itself before it begins a replica
   partition_ = partition;
   failed_ = false;
   marks_ = Marks{.batch = output_.batch.mark(),
@@ -88,14 +75,10 @@ void Turn::abandon() {
   index_.clear();
   erased_ranges_.clear();
   indexed_ = 0;
-  may_wait_ = false;
 }
 
 bool Turn::end() {
-  if (!failed_) {
-    note_must_store();
-    return true;
-  }
+  if (!failed_) return true;
   abandon();
   output_.reply_now.resize(marks_.reply_now);  // the node answers the requests of a stopped replica
   return false;
@@ -111,6 +94,11 @@ Result<void> Turn::serially(SerialWork work) {
 
 void Turn::send(NodeId to, env::Lane lane, Bytes message) {
   output_.send_now.push_back(Outgoing{.partition = partition_, .to = to, .lane = lane, .message = std::move(message)});
+}
+
+void Turn::send_soon(NodeId to, env::Lane lane, Bytes message) {
+  send(to, lane, std::move(message));
+  output_.send_now.back().may_wait = true;
 }
 
 void Turn::send_when_durable(NodeId to, env::Lane lane, Bytes message) {

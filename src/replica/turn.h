@@ -22,6 +22,7 @@
 #include "env/network.h"
 #include "env/storage.h"
 #include "kv/request.h"
+#include "replica/pacing.h"
 
 namespace rift {
 
@@ -43,6 +44,7 @@ struct Outgoing {
   Bytes message;                   // encoded by wire
   std::optional<Sender> sender{};  // the loop fills it in
   std::optional<Mark> mark{};      // set: no message, but a call of the replica's durable(mark)
+  bool may_wait = false;           // see Turn::send_soon()
 };
 
 struct Reply {
@@ -57,12 +59,7 @@ struct Note {
   std::string_view what;  // a literal
 };
 
-// Between the cp leaders of a node and its commit gate (node/loop/commit_gate.h).
-constexpr Duration commit_gate_patience = std::chrono::milliseconds(10);
-struct GateState {
-  bool is_closed = false;
-  Time last_wave = Time::min();
-};
+// What the cp leaders of a node tell its commit gate (node/loop/commit_gate.h).
 struct GateNews {
   std::size_t proposed = 0;            // writes
   Time committed = Time::min();        // when the newest of the committed writes were proposed
@@ -85,14 +82,12 @@ struct TurnOutput {
   std::vector<std::pair<PartitionId, std::string>> failures;
   std::vector<Note> notes;
   GateNews gate;
-  bool must_store = false;  // the batch holds writes that store_later() does not cover
 
   void append(TurnOutput later);
-  void clear_batch();
   void clear_immediate();  // all effects that do not wait for the store
   void clear_effects();    // all but the batch, which may stay for the next round
   void clear() {
-    clear_batch();
+    batch.clear();
     clear_effects();
   }
 };
@@ -119,7 +114,7 @@ class Turn {
     Recorder* recorder = nullptr;  // for MARK: tests check that rare branches were reached
     TransferSlots* places = nullptr;
     bool takes_notes = false;  // some client has asked for the steps of its request
-    GateState gate{};
+    const pacing::Waves* waves = nullptr;
     // Set if other shards run meanwhile. It collects the work of serially().
     std::vector<std::pair<PartitionId, SerialWork>>* postponed = nullptr;
   };
@@ -140,7 +135,7 @@ class Turn {
   // Asks for a tick at `at`, or as soon after as possible. Only the earliest time is kept: after
   // its tick, the replica must ask again for later ones.
   void wake_at(Time at);
-  const GateState& gate() const { return inputs_.gate; }
+  const pacing::Waves* waves() const { return inputs_.waves; }
   GateNews& gate_news() { return output_.gate; }
   // Runs `work` while no other shard runs: now, or after the replicas of this round. Either way its
   // writes join this round's batch. A later error stops the replica, but drops no writes.
@@ -174,6 +169,9 @@ class Turn {
   void erase_range(env::Table table, ByteView first, ByteView last) { output_.batch.erase_range(table, first, last); }
 
   void send(NodeId to, env::Lane lane, Bytes message);
+  // Like send(), but a busy node may hold the message for a few milliseconds, so that more share a
+  // frame (pacing::copies_due()). No later message of the lane overtakes it.
+  void send_soon(NodeId to, env::Lane lane, Bytes message);
   void send_when_durable(NodeId to, env::Lane lane, Bytes message);
   // Asks for Replica::durable(mark) once the batch is durable. The mark is lost if the process
   // ends or the replica is removed first.
@@ -187,9 +185,6 @@ class Turn {
   void note(const Note& note) {
     if (takes_notes()) output_.notes.push_back(note);
   }
-  // The replica could repeat its writes of this round from what is durable. So they may be stored
-  // with a later round, unless something waits for the disk. Readers see them at once.
-  void store_later() { may_wait_ = true; }
   // Drops the writes of this replica in this Turn, and all that may report them: its messages, and
   // its answers except those by reply(), which hold without the writes. The replica goes on.
   void abandon();
@@ -203,8 +198,6 @@ class Turn {
   bool end();
 
  private:
-  // Ends the writes of one replica or job: sets must_store unless store_later() covers them.
-  void note_must_store();
   // How long the lists of the output were at begin(). abandon() and end() cut them back to that.
   struct Marks {
     env::WriteBatch::Mark batch;
@@ -224,7 +217,6 @@ class Turn {
   PartitionId partition_;
   Marks marks_;
   bool failed_ = false;
-  bool may_wait_ = false;  // set by store_later()
   // Hash table over the batch's operations, with open addressing. 0: empty; else operation + 1.
   // Valid while the batch only grows. abandon() shortens the batch and clears the index.
   std::vector<std::uint32_t> index_;

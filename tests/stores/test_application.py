@@ -77,18 +77,18 @@ def test_the_writes_of_setup_and_check_are_no_anomaly_on_riftkv(chaos):
 
 
 def test_explore_finds_a_loss_and_shrink_reduces_it(chaos):
-    unsynced = """nodes = 3
+    overwriting = """nodes = 3
         length = "12s"
-        keyspace = [{name = "bank", mode = "ap", merge = "set", durability = "none"}]
+        keyspace = [{name = "bank", mode = "ap", merge = "lww"}]
         load = [{workload = "cart", rate = 5}]
         expect.bank.lost = "never" """
     search = ("explore", "e.toml", "--on", "sim", "--seed", "1", "--failures", "1")
-    status, found = chaos(*search, "--schedules", "50", text=unsynced)
+    status, found = chaos(*search, "--schedules", "50", text=overwriting)
     assert status == 4
     status, small = chaos("shrink", found["failures"][0]["file"], "--on", "sim")
     assert status == 0 and small["is_minimal"] and small["steps"] <= 2 and small["length_s"] < 12
     assert chaos("run", small["file"], "--on", "sim")[0] == 4
-    status, mended = chaos(*search, "--schedules", str(found["schedules"]), text=unsynced.replace("none", "fsync"))
+    status, mended = chaos(*search, "--schedules", str(found["schedules"]), text=overwriting.replace("lww", "set"))
     assert (status, mended["held"]) == (0, found["schedules"])
     assert chaos("shrink", "e.toml", "--on", "sim")[0] == 2
 

@@ -261,6 +261,7 @@ void Writes::send_copies(std::uint64_t call_id, const Pending& pending, const ca
   // The key held a stamp from beyond the drift bound, so this one is beyond it too. Owners accept
   // such a stamp as a repair, but not as a client's write.
   const auto reason = issued.beyond_drift ? wire::StoreReason::repair : wire::StoreReason::write;
+  const bool is_awaited = !core_.placement.owner() || (pending.level != Level::one && pending.level != Level::any);
   for (const NodeId node : pending.quorum.nodes()) {
     if (node == core_.self() || !core_.placement.reaches(node)) continue;
     wire::Store store{.token = call_id,
@@ -268,7 +269,7 @@ void Writes::send_copies(std::uint64_t call_id, const Pending& pending, const ca
                       .key = pending.key,
                       .envelope = envelope};
     // No other node may see a stamp before a clock ceiling at or above it is on disk.
-    issued.covered ? copies_.add(node, std::move(store), turn)
+    issued.covered ? copies_.add(node, std::move(store), is_awaited, turn)
                    : turn.send_when_durable(node, env::Lane::data, wire::encode_message(store));
   }
 }

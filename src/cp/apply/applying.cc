@@ -17,65 +17,35 @@ constexpr std::uint64_t apply_entries_at_once_max = 1024;  // per read from the 
 constexpr std::size_t batch_bytes_max = 8 * limits::mebi;
 // The same on a full disk, which takes no large batch.
 constexpr std::size_t batch_bytes_when_full = limits::mebi;
-// How long, and how many, committed entries may wait to be applied while nobody needs the result.
-constexpr Duration apply_gather_time = std::chrono::milliseconds(10);
-constexpr Duration loaded_gather_time = std::chrono::milliseconds(50);
-constexpr std::uint64_t apply_gather_entries_max = 16;
 // Memory for log entries, and as much again for dedup rows, shared by all groups of a node. It
 // saves reading them back from the store.
 constexpr std::size_t cached_bytes_max = 256 * limits::mebi;
 constexpr std::size_t cached_bytes_min = limits::mebi;  // per group
 
-// While its leaders are under load, the followers of a node apply in the same round, and more
-// rarely unless somebody watches them. Reads never wait for this.
-Time end_of_gathering(const Turn& turn, bool is_watched) {
-  const Time now = turn.now().steady;
-  if (turn.gate().last_wave < now - loaded_gather_time) return now + apply_gather_time;
-  const Duration span = is_watched ? apply_gather_time : loaded_gather_time;
-  return now + span - now.time_since_epoch() % span;
-}
-
 }  // namespace
 
-// True while an idle follower lets committed entries gather, to apply them in one batch with one
-// write per dedup row. A leader, and a replica with a waiting client, applies at once. apply_due_
-// is the end of the wait; Time::max(): nothing waits.
-bool CpReplica::gathers_to_apply(Time now) {
-  const bool is_wanted = core_.raft.is_leader() || writes_.proposed() > 0 || reads_.waiting() > 0;
-  if (is_wanted || core_.raft.applicable() - core_.applier.index() >= apply_gather_entries_max) return false;
-  return now < apply_wake(now);
-}
-
-// While entries are being written to the disk, applying waits once more for apply_gather_time.
-// Otherwise it would delay their acknowledgement, for which the leader waits.
-Time CpReplica::apply_wake(Time now) const {
-  const bool is_syncing = core_.raft.durable() < core_.raft.last_index();
-  return is_syncing && now >= apply_due_ ? apply_due_ + apply_gather_time : apply_due_;
+// Otherwise committed entries gather until the node's next tick, and are then applied in one batch
+// with one write per dedup row.
+bool CpReplica::is_state_awaited() const {
+  return core_.raft.is_leader() || writes_.proposed() > 0 || reads_.waiting() > 0 ||
+         watches_.next_wake() != Time::max() || core_.options.partition == topology::system_partition;
 }
 
 // Applies entries that are committed and also durable on this node (Raft::applicable()), so that
 // the stored state is never ahead of the stored log.
 Result<void> CpReplica::apply_committed(Round& round) {
   if (core_.health != Health::good || core_.applier.index() >= core_.raft.applicable()) return {};
-  if (apply_due_ == Time::max()) {
-    const bool is_watched =
-        watches_.next_wake() != Time::max() || core_.options.partition == topology::system_partition;
-    apply_due_ = end_of_gathering(round.turn, is_watched);
-  }
-  if (gathers_to_apply(round.context.now)) return {};
-  apply_due_ = Time::max();
+  if (apply_due_ == Time::max()) apply_due_ = round.context.pause_end;
+  if (round.context.now < apply_due_ && !is_state_awaited()) return {};
   const auto has_room = [&] {
     const bool is_full = round.turn.pressure() == env::Pressure::disk_full;
     return round.turn.unstored_bytes() < (is_full ? batch_bytes_when_full : batch_bytes_max) &&
            !room_check_.holds_back(next(core_.applier.index()), round.turn);
   };
   if (!has_room()) {
-    apply_due_ = round.context.now + apply_gather_time;
+    apply_due_ = round.context.pause_end;
     return {};
   }
-  // The log can produce these writes again, so a leader may store them with a later round. A
-  // follower has nothing more urgent to store.
-  if (core_.raft.is_leader()) round.turn.store_later();
   writes_.begin_answers();
   core_.applier.set_large_value_threshold(core_.options.history.large_value_bytes_min);
   std::size_t bytes = 0;
@@ -106,6 +76,8 @@ Result<void> CpReplica::apply_committed(Round& round) {
       writes_.answer(entry, results, round.turn);
     }
   }
+  // What is left does not gather again.
+  apply_due_ = core_.applier.index() < core_.raft.applicable() ? round.context.now : Time::max();
   core_.unapplied.forget(core_.applier.index());
   core_.applier.finish(round.turn);
   core_.raft.applied(core_.applier.index());

@@ -10,10 +10,6 @@
 
 namespace rift::cp {
 
-// Further writes are queued while this many entries of the leader are uncommitted. It is two, so
-// that the next entry is prepared while one is on its way, and neither cores nor disks are idle.
-constexpr std::uint64_t uncommitted_entries_max = 2;
-
 class WriteQueue {
  public:
   void hold(std::vector<Request> writes, Time now);

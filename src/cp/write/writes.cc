@@ -10,8 +10,6 @@ namespace rift::cp {
 namespace {
 
 constexpr std::size_t waiting_writes_max = limits::shard_inbox_requests_max;
-// A batch of this size is worth its own frames and syncs, so it passes the commit gate.
-constexpr std::size_t ungated_bytes_min = 32 * limits::kibi;
 
 std::vector<RequestId> ids_of(const std::vector<Request>& requests) {
   std::vector<RequestId> ids;
@@ -44,26 +42,31 @@ Result<void> Writes::submit(std::vector<Request> writes, Round& round) {
   return {};
 }
 
-// Whether writes of this size wait for more. Waiting only serves to make batches larger.
+pacing::Pace Writes::pace(std::size_t queued_bytes, const Turn& turn) const {
+  const Time now = turn.now().steady;
+  const Duration waited = uncommitted_.empty() ? Duration() : now - uncommitted_.front().second;
+  return pacing::pace({.now = now,
+                       .waves = turn.waves(),
+                       .queued_bytes = queued_bytes,
+                       .uncommitted_entries = core_.raft.last_index() - core_.raft.commit(),
+                       .window = core_.options.uncommitted_entries_max + core_.raft.extra_in_flight(),
+                       .commit_time = std::max(last_commit_time_, waited),
+                       .disk_time = core_.raft.disk_time()});
+}
+
+// Whether writes of this size wait for more.
 bool Writes::must_gather(std::size_t bytes, Turn& turn) const {
-  if (bytes >= limits::entry_bytes_soft) return false;
-  if (core_.raft.last_index() - core_.raft.commit() >=
-      core_.options.uncommitted_entries_max + core_.raft.extra_in_flight())
-    return true;
-  if (!turn.gate().is_closed || is_slow_ || bytes >= ungated_bytes_min) return false;
-  turn.gate_news().waiters.push_back(core_.options.partition);
+  const Time at = pace(bytes, turn).propose_at;
+  if (at <= turn.now().steady) return false;
+  if (at != Time::max()) turn.gate_news().waiters.push_back(core_.options.partition);
   return true;
 }
 
 void Writes::follow_commits(Turn& turn) {
-  // A slow disk or a busy machine delays all groups of the node alike. They still need the gate.
-  const Duration patience = commit_gate_patience + 2 * std::min(core_.raft.disk_time(), commit_gate_patience);
-  const auto is_late = [&] { return turn.now().steady - uncommitted_.front().second >= patience; };
   for (; !uncommitted_.empty() && uncommitted_.front().first <= core_.raft.commit(); uncommitted_.pop_front()) {
     turn.gate_news().committed = std::max(turn.gate_news().committed, uncommitted_.front().second);
-    is_slow_ = is_late();
+    last_commit_time_ = turn.now().steady - uncommitted_.front().second;
   }
-  is_slow_ = is_slow_ || (!uncommitted_.empty() && is_late());
 }
 
 void Writes::hold_or_refuse(std::vector<Request> writes, Round& round) {
@@ -128,7 +131,6 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
   for (const PackedEntry& entry : packed) {
     entries.push_back(raft::Proposal{.payload = entry.payload, .log_time = core_.log_clock.at(round.context.now)});
   }
-  core_.raft.note_load(round.turn.gate().last_wave);
   const auto proposed = core_.propose(entries, round);
   if (!proposed) {
     const Error& error = proposed.error();
@@ -137,7 +139,7 @@ Result<void> Writes::propose(std::vector<Request> writes, Round& round) {
     return {};
   }
   uncommitted_.emplace_back(core_.raft.last_index(), round.context.now);
-  if (!is_slow_) round.turn.gate_news().proposed += ids.size();
+  if (pace(0, round.turn).joins_waves) round.turn.gate_news().proposed += ids.size();
   if (needs_all) core_.raft.hurry();
   LogIndex index = proposed->first;
   for (PackedEntry& entry : packed) {

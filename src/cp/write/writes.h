@@ -20,6 +20,7 @@ class Writes {
   Result<void> submit(std::vector<Request> writes, Round& round);
   // Proposes queued writes if it can. Returns true if it did: the core then has new effects.
   Result<bool> release_queued(Round& round);
+  pacing::Pace pace(std::size_t queued_bytes, const Turn& turn) const;
   // The queued writes are refused. Those already proposed wait for their outcome.
   void lose_leadership(Turn& turn);
   void refuse_queued(Code code, const std::string& why, Turn& turn);
@@ -75,7 +76,7 @@ class Writes {
   LockQueue locks_{core_};
   // For each uncommitted proposal: its last entry, and when it was made.
   std::deque<std::pair<LogIndex, Time>> uncommitted_;
-  bool is_slow_ = false;  // commits take too long for the node's commit gate
+  Duration last_commit_time_{};
   std::deque<AckWait> ack_waits_;
   Time next_ack_deadline_ = Time::max();  // no later than the earliest deadline in ack_waits_
   std::vector<raft::PeerStatus> peers_;   // as of begin_answers() or the last release_ack_waits()

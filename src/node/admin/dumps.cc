@@ -89,7 +89,6 @@ Result<Dumps::Dump> Dumps::take_snapshot(const topology::Keyspace& keyspace, con
   if (const ReplicaRole role = replica->status().role; !may_be_dumped(role))
     return fail(Code::wrong_node, fmt::format("the replica on this node is incomplete ({})", to_string(role)));
   TRY(check_no_gaps(*replica));
-  loop_.reader();  // stores the writes that wait for a later round
   auto snapshot = store_.pin();
   const StateView view = TRY(view_state(keyspace.mode, request.partition, loop_.now().wall, *snapshot));
   if (view.position.txn_commits > 0 && !request.knows_transactions)

@@ -1,16 +1,40 @@
 #include "node/loop/outbox.h"
 
-#include "base/limits.h"
+#include <algorithm>
 
 namespace rift::node {
 
+Outbox::Queue& Outbox::queue_to_fill(Target target, Time due) {
+  Queue& queue = queues_[target];
+  if (queue.parts.empty()) filled_.emplace_back(target, &queue);
+  queue.due = std::min(queue.due, due);
+  return queue;
+}
+
 void Outbox::add(NodeId to, env::Lane lane, PartitionId partition, Bytes message, std::uint64_t generation) {
-  queues_[{to, lane}].parts.push_back(
-      wire::FramePart{.partition = partition, .message = std::move(message), .generation = generation});
+  queue_to_fill({to, lane})
+      .parts.push_back(
+          wire::FramePart{.partition = partition, .message = std::move(message), .generation = generation});
+}
+
+void Outbox::add_by(Time due, NodeId to, env::Lane lane, wire::FramePart part) {
+  Queue& queue = queue_to_fill({to, lane}, due);
+  queue.waiting_bytes += part.message.size();
+  if (queue.waiting_bytes >= waiting_bytes_max) queue.due = Time::min();
+  queue.parts.push_back(std::move(part));
+}
+
+// Leaves out the urgent messages: the next flush sends them, and needs no timer.
+Time Outbox::due() const {
+  Time first = Time::max();
+  for (const auto& [target, queue] : filled_) {
+    if (queue->due != Time::min()) first = std::min(first, queue->due);
+  }
+  return first;
 }
 
 void Outbox::add_forward(NodeId to, RequestId request, Bytes message) {
-  Queue& queue = queues_[{to, env::Lane::data}];
+  Queue& queue = queue_to_fill({to, env::Lane::data});
   queue.forwards.emplace_back(queue.parts.size(), request);
   queue.parts.push_back(wire::FramePart{.partition = PartitionId(), .message = std::move(message), .generation = 0});
 }
@@ -23,14 +47,18 @@ bool Outbox::send_alone(NodeId to, env::Lane lane, MapEpoch epoch, Bytes message
   return sent;
 }
 
-std::vector<RequestId> Outbox::flush(MapEpoch epoch) {
+std::vector<RequestId> Outbox::flush(MapEpoch epoch, Time now) {
   std::vector<RequestId> not_sent;
-  for (auto& [target, queue] : queues_) {
-    if (queue.parts.empty()) continue;
-    flush_queue(target.first, target.second, queue, epoch, not_sent);
-    queue.parts.clear();
-    queue.forwards.clear();
+  std::sort(filled_.begin(), filled_.end());
+  for (const auto& [target, queue] : filled_) {
+    if (queue->due > now) continue;
+    flush_queue(target.first, target.second, *queue, epoch, not_sent);
+    queue->parts.clear();
+    queue->forwards.clear();
+    queue->due = Time::max();
+    queue->waiting_bytes = 0;
   }
+  std::erase_if(filled_, [](const auto& entry) { return entry.second->parts.empty(); });
   return not_sent;
 }
 

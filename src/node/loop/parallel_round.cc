@@ -36,7 +36,7 @@ Turn::Inputs with(const Turn::Inputs& inputs, env::Reader& reader, Rng& random, 
           .recorder = inputs.recorder,
           .places = inputs.places,
           .takes_notes = inputs.takes_notes,
-          .gate = inputs.gate,
+          .waves = inputs.waves,
           .postponed = postponed};
 }
 

@@ -8,12 +8,10 @@
 namespace rift::node {
 namespace {
 
-constexpr Duration store_delay_max = std::chrono::milliseconds(1);
 constexpr Duration store_retry_after = std::chrono::milliseconds(100);
-constexpr std::size_t unstored_bytes_max = 256 * limits::kibi;
 
-// On a full disk, any message without log entries fits on top of a batch left to a later round.
-static_assert(full_disk_batch_bytes_max >= limits::frame_bytes_max + unstored_bytes_max);
+// On a full disk, any message without log entries fits an empty batch.
+static_assert(full_disk_batch_bytes_max >= limits::frame_bytes_max);
 
 }  // namespace
 
@@ -31,13 +29,6 @@ bool PendingBatch::has_room_for(const Bytes& message) const {
 }
 
 bool PendingBatch::has_room_for_requests() const { return !is_refused_ || batch_.bytes() < full_disk_batch_bytes_max; }
-
-bool PendingBatch::may_wait() {
-  if (batch_.empty() || batch_.bytes() >= unstored_bytes_max) return false;
-  const Time now = env_.clock.now().steady;
-  if (due_ == Time::max()) due_ = now + store_delay_max;
-  return now < due_;
-}
 
 Result<bool> PendingBatch::store() {
   if (is_refused_ && env_.clock.now().steady < due_) return false;

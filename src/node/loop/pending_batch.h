@@ -1,6 +1,5 @@
-// The batch that the rounds of a shard write together, until the store has it. Decides when to
-// store it and, on a full disk, what may still be added to it. Used by ShardLoop, which owns the
-// operations.
+// The batch that a round writes, until the store has it. On a full disk it stays for later rounds,
+// and this class decides what they may add. Used by ShardLoop, which owns the operations.
 #pragma once
 
 #include <utility>
@@ -28,9 +27,6 @@ class PendingBatch {
   // Returns the index of the first operation that was added since the last call.
   std::size_t take_new() { return std::exchange(seen_, batch_.size()); }
 
-  // Call it if nothing waits for the batch. True: a later round may store it, until due(). False:
-  // it must be stored now, unless it is empty.
-  bool may_wait();
   // Offers the batch to the store. True: the store has it, and the caller must clear it. False:
   // the store has no room for it, or had none and due() has not come. Errors: the store has failed.
   Result<bool> store();

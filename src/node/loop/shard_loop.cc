@@ -201,7 +201,7 @@ void ShardLoop::round() {
                             .recorder = env_.recorder,
                             .places = &transfer_slots_,
                             .takes_notes = events_.takes_notes(),
-                            .gate = gate_.state(begun.steady)};
+                            .waves = &gate_.waves()};
   Turn turn(inputs, output_);
   ++counters_.rounds;
   for (const Job& job : jobs) {
@@ -209,6 +209,7 @@ void ShardLoop::round() {
     job(turn);
     turn.end();
   }
+  const std::uint64_t earlier_requests = counters_.requests;
   auto works = take_works(std::move(active));
   if (!run_on_shards(works, inputs)) {
     for (ReplicaWork& work : works) run_here(work, turn);
@@ -216,7 +217,7 @@ void ShardLoop::round() {
   gate_.update(std::exchange(output_.gate, {}), now.steady);
   if (gate_.due() <= now.steady) schedule_round();
   stop_failed_replicas();
-  carry_out();
+  carry_out(pacing::copies_due(now.steady, counters_.requests - earlier_requests));
   events_.on_flush();
   put_to_sleep(works, inputs);
   round_.is_running = false;
@@ -337,8 +338,8 @@ void ShardLoop::finish(ReplicaWork& work) {
 }
 
 void ShardLoop::arm_timer() {
-  const auto at =
-      timers_.arm(std::min({pending_.due(), sleepers_.due(), round_.is_posted ? Time::max() : gate_.due()}));
+  const auto at = timers_.arm(
+      std::min({pending_.due(), sleepers_.due(), outbox_.due(), round_.is_posted ? Time::max() : gate_.due()}));
   if (!at) return;
   env_.executor.arm(*at, [this] {
     timers_.fired();

@@ -163,15 +163,14 @@ class ShardLoop {
   void refuse_writes(std::vector<Request>& requests);
   void release_independent_answers(const Hosted& hosted, std::size_t first);
   void drop_cancelled(Hosted& hosted, std::vector<RequestId>& cancels);
-  void carry_out();
-  bool may_store_later();
+  void carry_out(Time copies_due);
   bool store();  // false: the store has failed, or has no room now
   void keep_waiting_output();
   void refuse_waiting_reads(std::vector<Reply>& replies);
   Response no_room(RequestId request) const;
   void drop_excess_messages();
   void note_senders();
-  void send(Outgoing& message);
+  void send(Outgoing& message, Time due = Time::min());
   void queue_release();
   void on_synced(std::uint64_t batches);
   void release(Release ready);

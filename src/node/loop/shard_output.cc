@@ -23,9 +23,9 @@ void ShardLoop::stop_failed_replicas() {
   }
 }
 
-void ShardLoop::carry_out() {
+void ShardLoop::carry_out(Time copies_due) {
   note_senders();
-  for (Outgoing& message : output_.send_now) send(message);
+  for (Outgoing& message : output_.send_now) send(message, message.may_wait ? copies_due : Time::min());
   for (const auto& [partition, at] : output_.wakes) {
     if (hosts(partition)) timers_.wake(partition, at);
   }
@@ -34,7 +34,7 @@ void ShardLoop::carry_out() {
   for (const Note& note : output_.notes) events_.on_note(note);
   for (Reply& reply : output_.reply_now) events_.on_reply(std::move(reply.response), reply.last);
   events_.on_flush();  // what may overtake the disk leaves before the store is touched
-  if (!may_store_later() && !store()) return keep_waiting_output();
+  if (!store()) return keep_waiting_output();
   for (Reply& reply : output_.reply_when_stored) events_.on_reply(std::move(reply.response), reply.last);
   queue_release();
   output_.clear_effects();
@@ -94,18 +94,11 @@ void ShardLoop::note_senders() {
   }
 }
 
-void ShardLoop::send(Outgoing& message) {
-  outbox_.add(message.to, message.lane, message.partition, std::move(message.message), message.sender->generation);
-}
-
-// True if a later round may store the batch: nothing waits for it, and replicas have allowed it for
-// all their writes (Turn::store_later()). That is so after a leader has only applied entries. The
-// next round then sends its proposals before it stores anything, so that the followers can begin.
-bool ShardLoop::may_store_later() {
-  const bool is_awaited = output_.must_store || !output_.reply_when_stored.empty() ||
-                          !output_.send_when_durable.empty() || !output_.reply_when_durable.empty() ||
-                          syncs_.has_tasks();
-  return !is_awaited && pending_.may_wait();
+void ShardLoop::send(Outgoing& message, Time due) {
+  outbox_.add_by(due, message.to, message.lane,
+                 {.partition = message.partition,
+                  .message = std::move(message.message),
+                  .generation = message.sender->generation});
 }
 
 bool ShardLoop::store() {
@@ -117,13 +110,12 @@ bool ShardLoop::store() {
   ++counters_.batches;
   counters_.store_keys += output_.batch.size();
   cache_.applied(output_.batch);
-  output_.clear_batch();
+  output_.batch.clear();
   return true;
 }
 
 env::Reader& ShardLoop::reader() {
   ASSERT(!round_.is_running);  // a Turn may be reading the batch
-  if (!pending_.has_failed()) store();
   return cache_;
 }
 

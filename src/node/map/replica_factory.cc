@@ -63,7 +63,7 @@ Result<std::unique_ptr<Replica>> open_cp(const ReplicaSeed& seed, Turn& turn) {
   options.compaction = seed.cp.compaction;
   options.history = seed.cp.history;
   options.raft.append_bytes_max = seed.cp.append_bytes_max;
-  options.raft.standby_interval = seed.cp.standby_interval;
+  options.raft.has_standbys = true;
   options.snapshot = seed.cp.snapshot;
   options.watch = seed.cp.watch;
   options.verify_every = seed.cp.verify_every;

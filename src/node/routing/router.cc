@@ -356,7 +356,7 @@ void Router::name_map(Receipt& receipt) const {
 void Router::flush() {
   if (leader_wait_.is_active()) end_leader_waits();
   for (auto& [peer, response] : requests_.take_peer_replies()) answer_peer(peer, std::move(response));
-  fail_unsent_forwards(loop_.outbox().flush(map_.durable_epoch()));
+  fail_unsent_forwards(loop_.outbox().flush(map_.durable_epoch(), is_stopping() ? Time::max() : loop_.now().steady));
   for (auto& [sink, responses] : requests_.take_sink_replies()) {
     for (Response& response : responses) name_map(response.receipt);
     if (const auto it = sinks_.find(sink); it != sinks_.end()) it->second->deliver(std::move(responses));

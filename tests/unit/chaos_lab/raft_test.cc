@@ -190,16 +190,21 @@ TEST(LabRaft, EntriesThatAreCommittedLateAreNotCalledOverwritten) {
 
 // The first put times out at the paused leader, which appends it after the heal.
 TEST(LabRaft, ALaterWriteOfTheSameValueDoesNotAcknowledgeAnOverwrittenEntry) {
-  RaftTab tab(json::parse(R"({"seed": 13, "nodes": 3, "at": 13068968, "actions": [
+  json link = json::parse(R"({"nodes": 3, "at": 13068968, "actions": [
       {"at": 600000, "strike": {"action": "delay", "by": "300ms", "where": "leader / rest"}},
       {"at": 2600004, "strike": {"action": "pause", "where": "n2"}},
       {"at": 2900007,
        "key": {"key": "my-cart", "keyspace": "bank", "level": "majority", "node": "n1", "value": "milk"}},
       {"at": 4868959, "heal": {}},
-      {"at": 5868964, "follow": {"node": "n2"}}]})"));
-  const std::string words = joined(tab.pass(0), "words");
-  EXPECT_THAT(words, HasSubstr("deletes its uncommitted"));
-  EXPECT_THAT(words, Not(HasSubstr("has lost an acknowledged write")));
+      {"at": 5868964, "follow": {"node": "n2"}}]})");
+  // Which node leads, and whether it is deposed, depends on the seed.
+  for (int seed = 23; seed <= 99; ++seed) {
+    link["seed"] = seed;
+    const std::string words = joined(RaftTab(link).pass(0), "words");
+    ASSERT_THAT(words, Not(HasSubstr("has lost an acknowledged write"))) << seed;
+    if (words.find("deletes its uncommitted") != std::string::npos) return;
+  }
+  FAIL() << "no seed overwrote an entry";
 }
 
 TEST(LabRaft, RequestsFailInAnElectionDuringASplitVote) {

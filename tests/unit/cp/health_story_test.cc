@@ -53,14 +53,11 @@ TEST_F(Health, AFlippedValueIsFoundWhenItsKeyIsWrittenNextAndHealed) {
 TEST_F(Health, AnOddLeaderHandsOverAndIsRebuilt) {
   const NodeId odd = group.elect();
   change_hash(odd);
-  // Moves the leadership until the diverged replica leads again.
-  for (int i = 0; i < 20 && group.elect() != odd; ++i) {
-    group.replica(group.elect());
-    group.at(group.elect()).round([&](Replica& replica, Turn& turn) {
-      static_cast<CpReplica&>(replica).hand_over(turn);
-    });
-    group.run_for(2s);
-  }
+  group.run_for(2s);
+  group.at(group.elect()).round([&](Replica& replica, Turn& turn) {
+    MUST(static_cast<CpReplica&>(replica).transfer(odd, turn));
+  });
+  group.run_for(2s);
   ASSERT_EQ(group.elect(), odd);
   for (int i = 20; i < 60; ++i) group.call(odd, put("k" + std::to_string(i % 20), "v" + std::to_string(i)), 2s);
   ASSERT_TRUE(group.run_until([&] { return is_healed(odd); }));

@@ -34,7 +34,7 @@ TEST(CpReads, AreLinearizableOnEveryReplica) {
 
 TEST(CpReads, OneWithATokenDoesNotWaitWhileAStandbyRests) {
   CpReplica::Options base;
-  base.raft.standby_interval = 40ms;
+  base.raft.has_standbys = true;
   Group group({}, base);
   const NodeId leader = group.elect();
   for (int i = 0; i < 10; ++i) {
@@ -43,7 +43,7 @@ TEST(CpReads, OneWithATokenDoesNotWaitWhileAStandbyRests) {
     for (const NodeId n : group.all()) {
       const Time asked = group.now();
       EXPECT_EQ(group.must_call(n, read).value, Bytes(std::to_string(i)));
-      EXPECT_LT(group.now() - asked, 15ms);
+      EXPECT_LT(group.now() - asked, pacing::idle_tick / 2);
     }
   }
 }
@@ -132,25 +132,6 @@ TEST(CpReads, AFollowersReadDoesNotWaitForTheCommitToBeTold) {
 
 // A follower that is syncing acknowledges first and applies the gathered entries afterwards. If the
 // disk takes too long, it applies them after at most twice the usual delay.
-TEST(CpReads, AFollowerAcknowledgesBeforeItAppliesWhatGathered) {
-  Group group;
-  const NodeId leader = group.elect();
-  const NodeId follower = group.follower_of(leader);
-  group.expect_convergence();
-  group.run_for(50ms);
-  ASSERT_EQ(group.must_call(leader, put("k", "gathers")).outcome, Outcome::done);
-  const LogIndex commit = group.replica(leader).status().commit;
-  ASSERT_TRUE(group.run_until([&] { return group.replica(follower).status().commit == commit; }));
-  ASSERT_LT(group.replica(follower).status().applied, commit);
-  group.hold_disk(follower);
-  const Time begin = group.now();
-  ASSERT_EQ(group.must_call(leader, put("k", "is being synced")).outcome, Outcome::done);
-  group.run_for(begin + 15ms - group.now());
-  EXPECT_LT(group.replica(follower).status().applied, commit) << "10 ms are over, and the disk is busy";
-  group.run_for(10ms);
-  EXPECT_EQ(group.replica(follower).status().applied, commit);
-}
-
 TEST(CpReads, AllIsAnsweredByEveryVoter) {
   Group group;
   const NodeId leader = group.elect();

@@ -68,11 +68,11 @@ TEST(GateStory, AWriteHeldBackByALeaderWithoutAMajorityIsNotDone) {
     not_done += response->outcome == Outcome::not_done ? 1 : 0;
     unknown += response->outcome == Outcome::unknown ? 1 : 0;
   }
-  EXPECT_EQ(unknown, uncommitted_entries_max);
-  EXPECT_EQ(not_done, ids.size() - uncommitted_entries_max);
+  EXPECT_EQ(unknown, pacing::window_entries);
+  EXPECT_EQ(not_done, ids.size() - pacing::window_entries);
   group.heal();
   group.elect();
-  for (std::size_t i = uncommitted_entries_max; i < ids.size(); ++i) {
+  for (std::size_t i = pacing::window_entries; i < ids.size(); ++i) {
     EXPECT_EQ(group.read(leader, "k" + std::to_string(i)), "<absent>");
   }
 }

@@ -9,13 +9,14 @@ namespace rift::node {
 namespace {
 
 Time gate_time(int millis) { return Time(std::chrono::milliseconds(1000 + millis)); }
+bool is_closed(const CommitGate& gate, int millis) { return gate_time(millis) < gate.waves().gate_opens_at(); }
 
 TEST(CommitGate, ALoneWriteLeavesItOpenAndACommitOpensIt) {
   CommitGate gate;
   gate.update({.proposed = 1}, gate_time(0));
-  EXPECT_FALSE(gate.state(gate_time(1)).is_closed);
+  EXPECT_FALSE(is_closed(gate, 1));
   gate.update({.proposed = 1}, gate_time(1));
-  EXPECT_TRUE(gate.state(gate_time(2)).is_closed);
+  EXPECT_TRUE(is_closed(gate, 2));
   gate.update({.waiters = {PartitionId(3), PartitionId(4), PartitionId(3)}}, gate_time(2));
   EXPECT_TRUE(gate.take_waiters(gate_time(2)).empty());
   gate.update({.committed = gate_time(0)}, gate_time(3));
@@ -29,7 +30,7 @@ TEST(CommitGate, AfterALargeWaveItOpensForTheNextRequest) {
   gate.update({.committed = gate_time(0), .waiters = {PartitionId(3)}}, gate_time(2));
   EXPECT_EQ(gate.due(), gate_time(3));
   gate.on_request();
-  EXPECT_FALSE(gate.state(gate_time(2)).is_closed);
+  EXPECT_FALSE(is_closed(gate, 2));
 }
 
 TEST(CommitGate, AGroupWithoutAMajorityDelaysAnotherOnceAndBriefly) {
@@ -55,7 +56,7 @@ TEST(CommitGate, AGroupWithoutAMajorityDelaysAnotherOnceAndBriefly) {
     world.settle();
     if (wave == 0) {
       EXPECT_FALSE(world.take_reply(id, leader)) << "the groups share the gate";
-      world.pass(commit_gate_patience);
+      world.pass(pacing::commit_patience);
     }
     const auto reply = world.take_reply(id, leader);
     ASSERT_TRUE(reply) << wave;
@@ -75,7 +76,7 @@ TEST(CommitGate, AGroupThatIsOnlyAsSlowAsItsDiskStaysInTheWaves) {
   };
   world.seat().hold_disk = true;
   last_after_puts();
-  world.pass(2 * commit_gate_patience);
+  world.pass(2 * pacing::commit_patience);
   world.seat().hold_disk = false;
   world.settle();
   world.seat().hold_disk = true;
@@ -111,7 +112,7 @@ TEST(CommitGate, AFollowerOnALoadedNodeAppliesLaterUnlessItIsReadOrWatched) {
   };
   const Duration unwatched = longest_delay();
   EXPECT_GT(unwatched, milliseconds(10));
-  EXPECT_LE(unwatched, milliseconds(50));
+  EXPECT_LE(unwatched, pacing::loaded_tick);
   write_under_load("new");
   EXPECT_EQ(world.call(kit::with_level(kit::get("k"), Level::one), follower).value.view(), "new");
   Request watch = kit::get("");
@@ -119,6 +120,47 @@ TEST(CommitGate, AFollowerOnALoadedNodeAppliesLaterUnlessItIsReadOrWatched) {
   watch.operands.ensure().revision = Revision(1);
   world.submit(watch, follower);
   EXPECT_LE(longest_delay(), milliseconds(10));
+}
+
+// The bursts cross the sizes of a large wave and of a full entry, and the pauses cross both ticks.
+// Messages and syncs take no time here, so every delay is one of pacing.
+TEST(CommitGate, RandomBurstsAreAnsweredPromptlyAndReachEveryReplicaWithinThreeTicks) {
+  using std::chrono::milliseconds;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    SCOPED_TRACE(seed);
+    Rng random(seed);
+    NodeWorld world(3);
+    topology::Catalog catalog = world.first_catalog(3);
+    const std::vector<std::string> names = {"a", "b", "c", "d"};
+    for (const std::string& name : names) NodeWorld::add(catalog, name, Mode::cp, {{NodeId(1), NodeId(2), NodeId(3)}});
+    world.found(catalog);
+    std::map<std::string, Receipt> last;
+    for (const std::string& name : names) last[name] = world.call(in(name, kit::put("k", "v"))).receipt;
+    for (int burst = 0; burst < 30; ++burst) {
+      std::vector<std::pair<std::string, RequestId>> sent;
+      for (std::uint64_t left = random.between(1, 12); left > 0; --left) {
+        const std::string& name = names[random.below(names.size())];
+        const std::string value(random.chance(0.03) ? limits::entry_bytes_soft : 10, 'v');
+        sent.emplace_back(name, world.submit(in(name, kit::put("k", value)), last[name].leader.value()));
+        if (random.chance(0.3)) world.settle();
+      }
+      world.pass(pacing::commit_patience);
+      for (const auto& [name, id] : sent) {
+        const auto reply = world.take_reply(id, last[name].leader.value());
+        ASSERT_TRUE(reply && reply->outcome == Outcome::done) << burst;
+        last[name] = reply->receipt;
+      }
+      if (random.chance(0.7)) continue;
+      world.pass(3 * pacing::loaded_tick);
+      for (const std::uint32_t node : {1U, 2U, 3U}) {
+        for (const ReplicaStatus& replica : world.status(node).replicas) {
+          const auto written = last.find(replica.name.substr(0, 1));
+          if (written == last.end()) continue;
+          EXPECT_GE(replica.applied, written->second.index) << replica.name << " on n" << node;
+        }
+      }
+    }
+  }
 }
 
 }  // namespace

@@ -32,7 +32,8 @@ TEST(Frames, ThePutsOfARoundShareOneToEachPeerWhateverTheirPartitions) {
   world.call(in("carts", kit::put("first", "raises the ceiling of the clock")));
   const std::uint64_t before = world.frames();
   std::vector<RequestId> puts;
-  for (int i = 0; i < 100; ++i) puts.push_back(world.submit(in("carts", kit::put(std::to_string(i), "v"))));
+  for (int i = 0; i < 100; ++i)
+    puts.push_back(world.submit(in("carts", kit::with_level(kit::put(std::to_string(i), "v"), Level::majority))));
   world.settle();
   for (const RequestId id : puts) EXPECT_EQ(world.take_reply(id).value().outcome, Outcome::done);
   EXPECT_EQ(world.frames() - before, 4U) << "to each of two owners, and back";
@@ -58,6 +59,41 @@ TEST(Frames, NoLinearizableRequestWaitsForAStandby) {
       }
     }
   }
+}
+
+// Messages and syncs take no time here, so only the outbox can delay a copy. The bursts cross
+// the number of requests from which it does, and the bytes that it holds.
+TEST(Frames, HeldCopiesOfApWritesArriveByTheNextTickAndDelayNoClient) {
+  std::size_t held = 0;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    Rng random(seed);
+    NodeWorld world(3);
+    topology::Catalog catalog = world.first_catalog(3);
+    NodeWorld::add(catalog, "k", Mode::ap, {{NodeId(1), NodeId(2), NodeId(3)}});
+    world.found(catalog);
+    world.pass(std::chrono::seconds(2));
+    world.call(kit::with_level(kit::put("first", ""), Level::all));
+    const auto keys_on = [&](std::uint32_t node) { return counter(world.status(node).replicas.back(), "keys"); };
+    std::uint64_t keys = 1;
+    for (int burst = 0; burst < 20; ++burst) {
+      SCOPED_TRACE(std::to_string(seed) + " " + std::to_string(burst));
+      const std::size_t value_bytes = random.chance(0.2) ? 60'000 : 10;
+      std::vector<RequestId> sent(random.between(1, 2 * pacing::large_wave_writes_min));
+      bool is_urgent = sent.size() < pacing::large_wave_writes_min || value_bytes > 10;
+      for (RequestId& id : sent) {
+        const Level level = random.chance(0.1) ? Level::all : Level::one;
+        is_urgent = is_urgent || level == Level::all;
+        id = world.submit(kit::with_level(kit::put(std::to_string(++keys), std::string(value_bytes, 'v')), level));
+      }
+      world.settle();
+      for (const RequestId id : sent) ASSERT_EQ(world.take_reply(id).value().outcome, Outcome::done);
+      held += keys_on(2) < keys ? 1U : 0U;
+      if (!is_urgent) world.pass(pacing::idle_tick);
+      ASSERT_EQ(keys_on(2), keys);
+      ASSERT_EQ(keys_on(3), keys);
+    }
+  }
+  EXPECT_GT(held, 20U);
 }
 
 }  // namespace

@@ -128,7 +128,6 @@ class ManualNetwork final : public env::Network {
 // "stored" writes and answers when the store has the batch;
 // "answer" returns what it has read when the store has the batch;
 // "fail" writes, answers and fails;
-// "later" writes something that may be stored later;
 // "read" looks up the key given as value;
 // "append" adds its value to the shared record "all";
 // "quiet" does nothing.
@@ -195,7 +194,6 @@ class ObedientReplica final : public Replica {
         return {};
       }));
     }
-    if (what == "later") turn.store_later();
     if (what == "read") found = MUST(turn.get(env::Table::state_cp, request.value.view()));
     if (what == "send") {
       turn.send_when_durable(NodeId(2), env::Lane::data, "durable");

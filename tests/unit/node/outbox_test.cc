@@ -76,5 +76,19 @@ TEST(Outbox, ReportsAllForwardsWhenThePeerCannotBeReached) {
   EXPECT_TRUE(f.network.sent.empty());
 }
 
+TEST(Outbox, OnlyHeldMessagesHaveATimeAndAnUrgentOneTakesThemAlong) {
+  OutboxFixture f;
+  const Time due(std::chrono::milliseconds(10));
+  f.outbox.add_by(due, NodeId(2), env::Lane::data, {.partition = PartitionId(1), .message = "held"});
+  f.outbox.add(NodeId(3), env::Lane::data, PartitionId(1), "other");
+  EXPECT_EQ(f.outbox.due(), due);
+  f.outbox.flush(MapEpoch(1), Time());
+  EXPECT_EQ(f.outbox.frames_sent(), 1U);
+  f.outbox.add(NodeId(2), env::Lane::data, PartitionId(1), "urgent");
+  f.outbox.flush(MapEpoch(1), Time());
+  EXPECT_EQ(f.outbox.frames_sent(), 2U);
+  EXPECT_EQ(f.outbox.due(), Time::max());
+}
+
 }  // namespace
 }  // namespace rift::node

@@ -45,33 +45,17 @@ TEST(ParallelRound, AllShardsShareOneBatchOneSyncAndOneFrame) {
   EXPECT_THAT(world.network.sent.back().messages, ElementsAre("durable", "durable", "durable"));
 }
 
-TEST(ParallelRound, AShardReadsWhatAJobOrAnEarlierRoundHasNotStoredYet) {
+TEST(ParallelRound, AShardReadsWhatAJobHasNotStoredYet) {
   ShardedWorld world;
   const ObedientReplica& first = world.host(1);
   const ObedientReplica& second = world.host(2);
-  world.submit(1, "later", 7, "waits");
-  world.submit(2, "quiet");
-  world.executor.run();
-  ASSERT_EQ(world.store.applied(), 0U);
   world.loop.run([](Turn& turn) { turn.put(env::Table::state_cp, "job", Bytes("of a job")); });
-  world.submit(1, "read", 0, "1/7");
+  world.submit(1, "read", 0, "job");
   world.submit(2, "read", 0, "job");
   world.executor.run();
-  EXPECT_THAT(world.shards.rounds, ElementsAre(2, 2));
-  EXPECT_EQ(first.found, Bytes("waits"));
+  EXPECT_THAT(world.shards.rounds, ElementsAre(2));
+  EXPECT_EQ(first.found, Bytes("of a job"));
   EXPECT_EQ(second.found, Bytes("of a job"));
-}
-
-TEST(ParallelRound, OneShardThatMustStoreIsEnough) {
-  ShardedWorld world;
-  world.host(1);
-  world.host(2);
-  for (const std::uint32_t urgent : {1U, 2U}) {
-    world.submit(urgent, "now");
-    world.submit(3 - urgent, "later");
-    world.executor.run();
-    EXPECT_EQ(world.store.applied(), urgent);
-  }
 }
 
 TEST(ParallelRound, WhatAShardHasFetchedIsCachedUntilItIsWritten) {

@@ -21,6 +21,8 @@
 
 namespace rift::raft::test {
 
+constexpr Duration commit_notice_interval = std::chrono::milliseconds(10);
+
 using namespace std::chrono_literals;
 
 struct Envelope {
@@ -73,7 +75,15 @@ class Cluster {
   bool is_up(std::uint32_t id) { return node(id).raft.has_value(); }
   std::size_t size() const { return nodes_.size(); }
   const Config& config() const { return config_; }
-  Context context(NodeId id) { return {.now = now, .log = readers_.at(id), .recorder = &recorder}; }
+  Context context(NodeId id) {
+    return {.now = now,
+            .log = readers_.at(id),
+            .recorder = &recorder,
+            .pause_end = pause_end ? pause_end() : now + commit_notice_interval,
+            .standbys_rest_until = standbys_rest_until};
+  }
+  std::function<Time()> pause_end;  // empty: each pause lasts for commit_notice_interval
+  Time standbys_rest_until = Time::min();
   Context context(std::uint32_t id) { return context(NodeId(id)); }
   int store_reads(std::uint32_t id) { return readers_.at(NodeId(id)).reads; }
 

@@ -22,7 +22,7 @@ void make_small(Options& options) {
   options.peer_in_flight_messages_max = 3;
   options.peer_in_flight_bytes_max = 64;
   options.log_memory_bytes_max = 200;
-  options.standby_interval = 12ms;  // a few steps of the clock
+  options.has_standbys = true;
 }
 
 class Schedule {

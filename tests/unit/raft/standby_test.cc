@@ -9,7 +9,8 @@ constexpr Duration interval = 5ms;
 // n1 leads. An interval has just begun, and every follower has had its one message of it.
 struct Resting : Cluster {
   explicit Resting(std::uint32_t size = 3, std::uint64_t seed = 1)
-      : Cluster(size, seed, [](Options& options) { options.standby_interval = interval; }) {
+      : Cluster(size, seed, [](Options& options) { options.has_standbys = true; }) {
+    pause_end = [this] { return now + interval - now.time_since_epoch() % interval; };
     campaign(1);
     advance(limits::heartbeat_interval - now.time_since_epoch() % limits::heartbeat_interval + interval);
     write();
@@ -75,30 +76,25 @@ TEST(RaftStandby, ASilentFollowerCostsOneIntervalOnce) {
   EXPECT_TRUE(cluster.is_committed()) << "the standby has taken its place";
 }
 
-TEST(RaftStandby, UnderLoadItRestsLongerUnlessACommitIsOverdue) {
-  for (const bool is_overdue : {false, true}) {
+TEST(RaftStandby, AfterAPauseItGetsAnEntryAtOnceUnlessItIsToldToRest) {
+  for (const bool rests : {false, true}) {
     Resting cluster;
-    cluster.raft(1).note_load(cluster.now);
-    cluster.write();
     cluster.advance(2 * interval);
-    ASSERT_EQ(cluster.holders().size(), 1U);
-    if (is_overdue) cluster.isolate(cluster.holders().front());
+    if (rests) cluster.standbys_rest_until = cluster.now + 3 * interval;
     cluster.write();
-    EXPECT_LE(cluster.raft(1).next_wake(), cluster.now + (is_overdue ? 1 : 2) * interval);
-    cluster.advance((is_overdue ? 1 : 2) * interval);
     EXPECT_TRUE(cluster.is_committed());
-    EXPECT_EQ(cluster.holders().size(), is_overdue ? 1U : 2U);
+    cluster.advance(2 * interval);
+    EXPECT_EQ(cluster.holders().size(), rests ? 1U : 2U);
+    cluster.advance(interval);
+    EXPECT_EQ(cluster.holders().size(), 2U);
   }
 }
 
-TEST(RaftStandby, UnderLoadACommitNoticeWaitsForAtMostTwoIntervals) {
+TEST(RaftStandby, ASecondCommitNoticeWaitsForTheEndOfThePause) {
   Resting cluster(2);
-  cluster.advance(3 * commit_notice_interval);
-  cluster.raft(1).note_load(cluster.now);
   cluster.write();
   EXPECT_LT(cluster.raft(2).commit(), cluster.raft(1).commit());
-  EXPECT_EQ(cluster.raft(1).next_wake().time_since_epoch() % commit_notice_interval, 0ms);
-  cluster.advance(2 * commit_notice_interval);
+  cluster.advance(interval);
   EXPECT_EQ(cluster.raft(2).commit(), cluster.raft(1).commit());
 }
 

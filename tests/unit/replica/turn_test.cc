@@ -221,34 +221,6 @@ class Model {
   std::map<std::string, std::string> saved_;
 };
 
-TEST_F(TurnTest, ABatchMayWaitWhenAllWhoWroteItSaySo) {
-  Turn turn = make();
-  const auto replica = [&](bool writes, bool later, bool fails) {
-    turn.begin(PartitionId(1));
-    if (writes) turn.put(Table::state_cp, "k", "v");
-    if (later) turn.store_later();
-    if (fails) turn.fail("told to");
-    turn.end();
-  };
-  replica(true, true, false);
-  EXPECT_FALSE(output_.must_store);
-  replica(false, false, false);
-  EXPECT_FALSE(output_.must_store) << "who writes nothing asks for nothing";
-  replica(true, false, true);
-  EXPECT_FALSE(output_.must_store) << "what it wrote is gone";
-  replica(true, false, false);
-  EXPECT_TRUE(output_.must_store);
-  replica(true, true, false);
-  EXPECT_TRUE(output_.must_store);
-  output_.clear();
-  EXPECT_FALSE(output_.must_store);
-  // The node itself writes, and then a replica begins.
-  turn.begin(PartitionId());
-  turn.put(Table::meta, "m", "v");
-  replica(true, true, false);
-  EXPECT_TRUE(output_.must_store);
-}
-
 TEST_F(TurnTest, AgreesWithAMapWhateverHappens) {
   Rng rng(2024);
   const auto random_key = [&] {
@@ -302,7 +274,7 @@ TEST_F(TurnTest, AgreesWithAMapWhateverHappens) {
     }
     if (rng.chance(0.4)) continue;  // stored together with a later round
     ASSERT_TRUE(store_.apply(output_.batch).has_value());
-    output_.clear_batch();
+    output_.batch.clear();
     ASSERT_EQ(MUST(store_.scan(Table::state_cp, Range{}, no_limit, no_limit)), model.scan(Range{}, no_limit, no_limit))
         << round;
   }
