@@ -12,6 +12,9 @@ add_executable(transfer_load EXCLUDE_FROM_ALL transfer_load.cc)
 rift_link_optimized_first(transfer_load client)
 target_link_libraries(transfer_load PRIVATE rift_client rift_flags)
 
+add_executable(cluster_size EXCLUDE_FROM_ALL cluster_size.cc)
+target_link_libraries(cluster_size PRIVATE rift_chaos_storm rift_flags "${RIFT_JEMALLOC_LIBRARY}")
+
 find_package(benchmark CONFIG REQUIRED)
 add_executable(micro micro.cc)
 target_link_libraries(micro PRIVATE rift_node rift_engine rift_caller rift_kit rift_flags benchmark::benchmark
@@ -24,4 +27,4 @@ if(NOT RIFT_SANITIZE)
 endif()
 rift_entry(e2e.bench_compare COMMAND "${CMAKE_SOURCE_DIR}/scripts/bench_compare" --rift $<TARGET_FILE:rift> --rounds 1
            --seconds 0.4 --no-thresholds --only "^(rift|empty|rocksdb) (get_unary|ap16_put_pipe|put_pipe)$" NEEDS floors rift)
-add_dependencies(tests_nightly repair_load transfer_load)
+add_dependencies(tests_nightly cluster_size repair_load transfer_load)

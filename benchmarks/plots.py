@@ -1,18 +1,22 @@
-"""Draws the plots of docs/results/performance.md. It needs `scripts/setup --bench`.
+"""Draws the plots of docs/results. It needs `scripts/setup --bench`.
 
-    /usr/bin/python3 -B benchmarks/plots.py COMPARE.json SCALE.json
+    /usr/bin/python3 -B benchmarks/plots.py FILE...
+
+Each file is the JSON output of scripts/bench_compare, bench_scale or bench_size.
 """
 from __future__ import annotations
 
 import json
 import sys
 from pathlib import Path
+from typing import Any, Callable
 
 from matplotlib import pyplot, ticker
 
 from compare import IN_FLIGHT, Rounds, median
 from loads import Figures, Load
 from programs import TOP
+from size import REQUESTS
 
 # System, shape, label, colour, line.
 LINES = [("rift", "pipe", "RiftKV, stream", "#0072b2", "-"), ("rift", "unary", "RiftKV, calls", "#0072b2", "--"),
@@ -48,9 +52,29 @@ def plot_scale(series: Figures) -> None:
     figure.savefig(TOP / "docs/results/scale.png", dpi=100)
 
 
+def plot_size(points: list[Figures]) -> None:
+    panels = {"bytes per request": {f"{name}_bytes": title for name, title in REQUESTS.items()},
+              "idle frames per node and s": {"idle_frames": ""},
+              "ms to fail over": {"power_loss_ms": "power loss", "kill_ms": "kill"},
+              "% moved by a join": {"moved_percent": ""}}
+    figure, row = pyplot.subplots(1, len(panels), figsize=(11, 3), layout="constrained")
+    for axes, (title, curves) in zip(row, panels.items()):
+        for (name, label), colour in zip(curves.items(), ("#0072b2", "#009e73", "#d55e00", "#777777")):
+            known = [point for point in points if point[name] is not None]
+            sizes = [point["nodes"] for point in known]
+            axes.plot(sizes, [point[name] for point in known], marker="o", color=colour, label=label)
+        axes.set(title=title, xlabel="nodes", xticks=[point["nodes"] for point in points], ylim=(0, 1.15 * axes.get_ylim()[1]))
+        if len(curves) > 1:
+            axes.legend(frameon=False, ncols=2, fontsize="small")
+    figure.savefig(TOP / "docs/results/size.png", dpi=100)
+
+
+PLOTS: dict[str, Callable[[Any], None]] = {"rounds": plot_throughput, "series": plot_scale, "points": plot_size}
+
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
+    if len(sys.argv) < 2:
         sys.exit(__doc__)
     pyplot.rcParams.update({"axes.spines.top": False, "axes.spines.right": False})
-    plot_throughput(json.loads(Path(sys.argv[1]).read_text())["rounds"])
-    plot_scale(json.loads(Path(sys.argv[2]).read_text())["series"])
+    for results in (json.loads(Path(path).read_text()) for path in sys.argv[1:]):
+        for key in PLOTS.keys() & results.keys():
+            PLOTS[key](results[key])

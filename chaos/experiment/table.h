@@ -11,6 +11,7 @@
 
 #include <fmt/core.h>
 
+#include "base/limits.h"
 #include "base/nearest.h"
 #include "base/result.h"
 #include "base/text.h"
@@ -131,7 +132,7 @@ Result<void> read_traffic(Table& table, Experiment& experiment);
 Result<void> read_step(Table& table, std::uint32_t nodes, Experiment& experiment);
 
 constexpr std::size_t steps_max = 1000;
-constexpr double nodes_max = 9;
+constexpr double nodes_max = limits::members_max;
 inline const std::vector<std::string> level_words = {"one", "majority",       "all",
                                                      "any", "local_majority", "each_majority"};
 

@@ -12,6 +12,9 @@ namespace {
 std::string name_of_end(NodeId node) { return node == NodeId() ? "c" : to_string(node); }
 
 std::string show(const Nodes& nodes) {
+  constexpr std::size_t named_max = 10;  // nine nodes and the clients
+  if (nodes.size() > named_max)
+    return fmt::format("{} {} and {} more", name_of_end(nodes[0]), name_of_end(nodes[1]), nodes.size() - 2);
   std::string text;
   for (const NodeId node : nodes) text += (text.empty() ? "" : " ") + name_of_end(node);
   return text;

@@ -246,6 +246,8 @@ void Operator::follow(const Cue& cue, Time now) {
 
 std::string why_not_playable(const experiment::Experiment& experiment, std::size_t nodes,
                              const std::vector<topology::KeyspaceSpec>& keyspaces, const fault::Geography& geography) {
+  if (experiment.founders() > lab_nodes_max)
+    return fmt::format("the lab shows at most {} nodes; use `rift chaos run`", lab_nodes_max);
   if (experiment.protocol == experiment::Protocol::redis)
     return "the lab's clients do not support the Redis protocol; use `rift chaos run`";
   if (!experiment.requests.empty())

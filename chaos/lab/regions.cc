@@ -22,6 +22,7 @@ fault::Geography lab_world(std::uint32_t nodes) {
 }
 
 Result<experiment::Experiment> default_cluster(std::uint32_t nodes, const fault::Geography& geography) {
+  if (nodes > lab_nodes_max) return fail(Code::invalid, fmt::format("the lab shows at most {} nodes", lab_nodes_max));
   experiment::Experiment file = TRY(experiment::parse_experiment(fmt::format("nodes = {}", nodes), "the lab"));
   file.geography = geography;
   if (!geography.empty()) file.keyspaces.front().leader_region = geography.regions.front().name;
@@ -32,7 +33,7 @@ std::string region_tables(const fault::Geography& geography) {
   std::string regions;
   std::string trips;
   for (auto one = geography.regions.begin(); one != geography.regions.end(); ++one) {
-    regions += fmt::format("\n[[region]]\nname = \"{}\"\nnodes = \"{}\"\n", one->name, names_of(one->nodes));
+    regions += fmt::format("\n[[region]]\nname = \"{}\"\nnodes = \"{}\"\n", one->name, names_of(one->nodes, ", "));
     for (auto other = std::next(one); other != geography.regions.end(); ++other)
       trips += fmt::format("{}.{} = \"{}ms\"\n", one->name, other->name,
                            to_milliseconds(geography.round_trip(one->name, other->name)));

@@ -5,7 +5,8 @@
 
 namespace rift::chaos::lab {
 
-constexpr std::uint32_t world_nodes = 9;  // by default
+constexpr std::uint32_t lab_nodes_max = 9;  // more do not fit its picture
+constexpr std::uint32_t world_nodes = 9;    // by default
 
 // The regions virginia, frankfurt and sydney, each with a third of at least 3 nodes.
 fault::Geography lab_world(std::uint32_t nodes);

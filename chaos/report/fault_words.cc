@@ -206,6 +206,12 @@ std::string people(const fault::Nodes& nodes, const Geography& geography) {
     if (const std::string& region = geography.region_of(node); !region.empty())
       names.back() += " (" + printable(region) + ')';
   }
+  constexpr std::size_t named_max = 9;
+  constexpr std::size_t examples = 3;
+  if (names.size() > named_max) {
+    names.resize(examples);
+    names.push_back(fmt::format("{} more nodes", nodes.size() - examples));
+  }
   return listed(names);
 }
 

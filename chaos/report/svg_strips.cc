@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "base/node_list.h"
 #include "chaos/report/svg.h"
 #include "chaos/report/words.h"
 
@@ -15,8 +16,7 @@ constexpr double narrow_plot = 220;
 constexpr double strips_right = 92;
 constexpr double head_height = 12;
 constexpr double title_height = 26;
-constexpr double row_height = 17;
-constexpr double row_pitch = 21;
+constexpr double label_pitch = 21;
 constexpr double side_gap = 8;    // between the two sides of a strip
 constexpr double strip_gap = 16;  // between strips
 constexpr double axis_height = 34;
@@ -77,7 +77,10 @@ class Strips {
         axis_{.left = strips_left,
               .width = screen == Screen::wide ? wide_plot : narrow_plot,
               .from = timeline_.start,
-              .to = timeline_.end} {}
+              .to = timeline_.end},
+        is_dense_(timeline_.nodes().size() > nodes_shown_max),
+        row_height_(is_dense_ ? 6 : 17),
+        row_pitch_(is_dense_ ? 7 : label_pitch) {}
 
   std::string draw() {
     const double strips_width = strips_left + axis_.width + strips_right;
@@ -124,24 +127,33 @@ class Strips {
     y += title_height;
     for (check::Side side : {check::Side::majority, check::Side::minority, check::Side::none}) {
       const double from = y;
+      double next_label = y;
       for (const check::NodeSeries& series : strip.nodes) {
         if (timeline_.side_of(series.node) != side || !is_drawn(strip, series)) continue;
-        row(series, side, y);
+        if (y >= next_label) {
+          label(series.node, side, y);
+          next_label = y + label_pitch;
+        }
+        row(series, y);
         crowns(strip, series.node, y);
-        y += row_pitch;
+        y += row_pitch_;
       }
       if (y == from) continue;
-      ratio(number, side, from, y - row_pitch + row_height);
-      y += side_gap;
+      ratio(number, side, from, y - row_pitch_ + row_height_);
+      y = std::max(y, is_dense_ ? next_label - side_gap : y) + side_gap;
     }
     return y - side_gap;
   }
 
-  void row(const check::NodeSeries& series, check::Side side, double y) {
-    if (side != check::Side::none) text_ += node_svg(8, y + row_height / 2, 5, side, "");
-    text_ += fmt::format(
-        "<text x='20' y='{:.1f}' class='label'>{}</text><rect x='{}' y='{:.1f}' width='{}' height='{}' class='lane'/>",
-        y + row_height / 2 + 4, node_label(series.node), strips_left, y, axis_.width, row_height);
+  void label(NodeId node, check::Side side, double y) {
+    if (side != check::Side::none) text_ += node_svg(8, y + row_height_ / 2, 5, side, "");
+    text_ += fmt::format("<text x='20' y='{:.1f}' class='label'>{}</text>", y + row_height_ / 2 + 4, node_label(node));
+  }
+
+  void row(const check::NodeSeries& series, double y) {
+    if (is_dense_) text_ += fmt::format("<g><title>{}</title>", node_label(series.node));
+    text_ += fmt::format("<rect x='{}' y='{:.1f}' width='{}' height='{}' class='lane'/>", strips_left, y, axis_.width,
+                         row_height_);
     const std::span<const check::Step> steps = series.steps;
     const std::size_t joined = steps.size() / static_cast<std::size_t>(axis_.width / bar_width_min) + 1;
     const auto bar_at = [&](std::size_t at) { return bar_of(steps.subspan(at, std::min(joined, steps.size() - at))); };
@@ -157,6 +169,7 @@ class Strips {
                                     std::pair{"old", &paths.old}, std::pair{"no", &paths.no}}) {
       if (!path->empty()) text_ += fmt::format("<path class='{}' d='{}'/>", css, *path);
     }
+    if (is_dense_) text_ += "</g>";
   }
 
   // Answered attempts fill the bar from below, with stale answers dotted on top of them. Unanswered
@@ -165,10 +178,10 @@ class Strips {
     if (bar.answered < 0) return;
     const double x = axis_.x(timeline_.start + check::strip_step * static_cast<std::int64_t>(from));
     const double w = axis_.x(timeline_.start + check::strip_step * static_cast<std::int64_t>(to)) - x;
-    double bottom = y + row_height;
+    double bottom = y + row_height_;
     const auto part = [&](int filled, std::string& path) {
       if (filled == 0) return;
-      const double height = row_height * filled / 8;
+      const double height = row_height_ * filled / 8;
       bottom -= height;
       path += fmt::format("M{:.1f} {:.1f}h{:.1f}v{:.1f}h-{:.1f}z", x, bottom, w, height, w);
     };
@@ -185,7 +198,7 @@ class Strips {
       const double x = std::min(axis_.x(change.at), strips_left + axis_.width - crown_width - 1);
       if (change.keyspace != strip.keyspace || change.node != node || x < free_from) continue;
       free_from = x + crown_width;
-      text_ += crown_svg(x + 1, y + row_height - 3, crown_width, false,
+      text_ += crown_svg(x + 1, y + row_height_ - 3, crown_width, false,
                          fmt::format("{} became leader at {}", to_string(node), moment(change.at)));
     }
   }
@@ -207,6 +220,9 @@ class Strips {
   const Story& story_;
   const check::Timeline& timeline_;
   TimeAxis axis_;
+  bool is_dense_;  // thin rows, of which every third has a label
+  double row_height_;
+  double row_pitch_;
   std::string text_;
 };
 

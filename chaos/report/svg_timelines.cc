@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/node_list.h"
 #include "base/text.h"
 #include "chaos/report/columns.h"
 #include "chaos/report/comparison.h"
@@ -170,7 +171,9 @@ class Timelines {
   void add_leaders(const Story& story, const std::string& keyspace) {
     write(sheet_margin, "name", story.is_of_other_store() ? "leader" : clipped("leader of " + keyspace, name_columns));
     std::map<NodeId, std::vector<Span>> led;
-    for (const NodeId node : story.timeline.nodes()) led.try_emplace(node);
+    if (const auto all = story.timeline.nodes(); all.size() <= nodes_shown_max) {
+      for (const NodeId node : all) led.try_emplace(node);
+    }
     for (const experiment::LeaderClaim& claim : story.claims) {
       if (claim.keyspace == keyspace) led[claim.node].push_back({claim.from, claim.to});
     }

@@ -1,6 +1,7 @@
 #include <cmath>
 #include <numbers>
 #include <set>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -14,7 +15,10 @@ constexpr double topology_width = 340;
 constexpr double topology_height = 290;
 constexpr double centre_x = 170;
 constexpr double centre_y = 150;
-constexpr double node_radius = 22;
+constexpr std::size_t named_nodes_max = 12;
+
+// Nodes shrink so that they fit the ring.
+double radius_among(std::size_t nodes) { return nodes <= named_nodes_max ? 22 : 340 / static_cast<double>(nodes + 4); }
 
 struct PlacedNode {
   NodeId node;
@@ -72,7 +76,8 @@ std::string crowns_svg(const Story& story, const std::vector<PlacedNode>& placed
   for (const PlacedNode& one : placed) {
     const bool is_past = one.node == before && during != NodeId() && during != before;
     if (one.node != before && one.node != during) continue;
-    out += crown_svg(one.x - 10, one.y - node_radius - 4, 20, is_past, is_past ? "leader before the fault" : "leader");
+    out += crown_svg(one.x - 10, one.y - radius_among(placed.size()) - 4, 20, is_past,
+                     is_past ? "leader before the fault" : "leader");
   }
   return out;
 }
@@ -97,19 +102,38 @@ std::string node_svg(double x, double y, double radius, check::Side side, const 
                       : shape + fmt::format("<text x='{:.1f}' y='{:.1f}' class='node'>{}</text>", x, y + 5, name);
 }
 
+// The mesh of a large cluster would be a grey disc. So each node shows only its links to the two
+// neighbours on the ring, and one of its cut links.
 std::string topology_svg(const Story& story) {
   const std::vector<PlacedNode> placed = place_nodes(story.timeline);
   const auto cut = cut_links(story);
   std::string out =
       fmt::format("<svg viewBox='0 0 {} {}' role='img' aria-label='The nodes and the links that were cut'>",
                   topology_width, topology_height);
-  for (std::size_t i = 0; i < placed.size(); ++i) {
-    for (std::size_t j = i + 1; j < placed.size(); ++j) {
-      const NodeId a = placed[i].node, b = placed[j].node;
-      out += link_svg(placed[i], placed[j], cut.contains({a, b}), cut.contains({b, a}));
+  const std::size_t count = placed.size();
+  const auto is_cut = [&](std::size_t from, std::size_t to) {
+    return cut.contains({placed[from].node, placed[to].node});
+  };
+  std::set<std::pair<std::size_t, std::size_t>> links;
+  for (std::size_t i = 0; i < count; ++i) {
+    bool shows_a_cut = false;
+    for (std::size_t step = 1; step < count; ++step) {
+      const std::size_t j = (i + count / 2 + step) % count;  // from the opposite node on
+      const bool is_first_cut = i != j && (is_cut(i, j) || is_cut(j, i)) && !std::exchange(shows_a_cut, true);
+      if (count > named_nodes_max && is_first_cut) links.emplace(std::min(i, j), std::max(i, j));
+    }
+    for (std::size_t j = i + 1; j < count; ++j) {
+      if (count <= named_nodes_max || j == i + 1 || j - i == count - 1) links.emplace(i, j);
     }
   }
-  for (const PlacedNode& one : placed) out += node_svg(one.x, one.y, node_radius, one.side, to_string(one.node));
+  for (const auto& [i, j] : links) out += link_svg(placed[i], placed[j], is_cut(i, j), is_cut(j, i));
+  for (const PlacedNode& one : placed) {
+    const std::string name = to_string(one.node);
+    out += count <= named_nodes_max
+               ? node_svg(one.x, one.y, radius_among(count), one.side, name)
+               : fmt::format("<g><title>{}</title>{}</g>", name,
+                             node_svg(one.x, one.y, std::round(radius_among(count)), one.side, ""));
+  }
   return out + crowns_svg(story, placed) + "</svg>";
 }
 

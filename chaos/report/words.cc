@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/node_list.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -79,12 +80,7 @@ std::string listed(const std::vector<std::string>& things) {
   return text;
 }
 
-std::string listed(const std::vector<NodeId>& nodes) {
-  std::vector<std::string> names;
-  names.reserve(nodes.size());
-  for (const NodeId node : nodes) names.push_back(to_string(node));
-  return listed(names);
-}
+std::string listed(const std::vector<NodeId>& nodes) { return listed(short_names(nodes)); }
 
 // Copies are compared periodically during the run, and digests once at the end. So the end may be
 // the first time at which they are seen to be equal.

@@ -67,6 +67,11 @@ constexpr bool needs_five_nodes(Extra extra) {
   return extra == Extra::stand_ins || extra == Extra::lost_owners || extra == Extra::rebirths;
 }
 
+// Whether RunOptions::nodes can set the size of the cluster. The other scenarios have fixed shapes.
+constexpr bool can_have_size(Extra extra) {
+  return !has_mover(extra) && extra != Extra::rolling && extra != Extra::transactions;
+}
+
 std::optional<Extra> find_extra(std::string_view name);
 std::string_view to_string(Extra extra);
 // Returns nothing for half of the seeds, and for those whose extra is switched off.

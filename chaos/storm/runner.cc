@@ -81,8 +81,9 @@ void Run::sum_up() {
 }
 
 RunResult run_seed(const RunOptions& options) {
-  const AssertNote note(fmt::format("seed {}{}{}", options.seed, options.extra ? " with " : "",
-                                    options.extra ? to_string(*options.extra) : ""));
+  const AssertNote note(fmt::format("seed {}{}{}{}", options.seed, options.extra ? " with " : "",
+                                    options.extra ? to_string(*options.extra) : "",
+                                    options.nodes > 0 ? fmt::format(" on {} nodes", options.nodes) : ""));
   Run run(options);
   if (const auto played = play_scenario(run); !played)
     run.result.failures.push_back("setting up: " + played.error().detail);

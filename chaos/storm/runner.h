@@ -17,10 +17,13 @@
 
 namespace rift::chaos::storm {
 
+constexpr std::uint32_t chosen_nodes_min = 5;
+
 struct RunOptions {
   std::uint64_t seed = 1;
   Duration storm = std::chrono::seconds(6);
   std::optional<Extra> extra = {};  // instead of the one that the seed draws (extras.h)
+  std::uint32_t nodes = 0;          // 0: the scenario draws a small cluster; see can_have_size()
   sim::World::Narrator narrator = {};
   sim::MakeRealStore make_store = {};  // for the disk of each node
 

@@ -1,7 +1,8 @@
 #include "admin/diagnosis.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
+#include <tuple>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -40,8 +41,12 @@ class Examination {
   void report(Severity severity, std::string cause, std::string remedy) {
     all_.push_back({.topic = topic_, .severity = severity, .cause = std::move(cause), .remedy = std::move(remedy)});
   }
+  void report(NodeId node, Severity severity, std::string cause, std::string remedy) {
+    report(severity, std::move(cause), std::move(remedy));
+    all_.back().node = node;
+  }
   void report(const std::vector<Diagnosis>& findings) {
-    for (const Diagnosis& found : findings) report(found.severity, found.cause, found.remedy);
+    for (const Diagnosis& found : findings) report(found.node, found.severity, found.cause, found.remedy);
   }
   // A silent node was not examined, so `ok` must not speak for it.
   void otherwise(std::string fine) {
@@ -62,7 +67,7 @@ class Examination {
 void report_unreachable(Examination& it, const topology::Member& member, const Error& error) {
   const bool runs =
       std::ranges::any_of(it.nodes, [&](const auto& other) { return holds(other.second->reachable, member.node); });
-  it.report(Severity::problem,
+  it.report(member.node, Severity::problem,
             fmt::format("{} is unreachable at {}: {}", to_string(member.node), member.client_address, error.detail),
             runs ? "its peers reach it, so check the way from this machine to that port"
                  : "start the node, or check its network; if its data is lost, see docs/guides/operate.md");
@@ -75,7 +80,7 @@ void examine_ports(Examination it) {
       report_unreachable(it, member, reply.error());
     } else if (!reply->status.ready && !health::disk_hangs(reply->status)) {
       it.report(
-          Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
+          node, Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
           member.state == topology::MemberState::leaving ? "let `rift members remove` finish" : "check the node's log");
     }
   }
@@ -98,7 +103,7 @@ void examine_clocks(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     if (status->clock_skew)
       it.report(
-          Severity::problem,
+          status->identity.node, Severity::problem,
           fmt::format("the clock of {} is {}, so it refuses ap writes", name, topology::to_string(*status->clock_skew)),
           "run chrony or systemd-timesyncd on that machine");
   }
@@ -110,7 +115,7 @@ void examine_sync(Examination& it, const std::string& name, const NodeStatus& st
   const bool hangs = health::disk_hangs(status);
   if (!hangs && status.sync->wait < limits::sync_slow_from) return;
   it.report(
-      hangs ? Severity::problem : Severity::warning,
+      status.identity.node, hangs ? Severity::problem : Severity::warning,
       fmt::format("the disk of {} {}: {}", name, hangs ? "hangs" : "is slow", health::describe_sync(*status.sync)),
       "check that disk, its other users and the kernel's log");
 }
@@ -119,16 +124,16 @@ void examine_disks(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     examine_sync(it, name, *status);
     if (const auto found = status->counters.find("corrupt_reads"); found != status->counters.end() && found->second > 0)
-      it.report(Severity::warning,
+      it.report(status->identity.node, Severity::warning,
                 name + " has read a corrupt block from its disk; a compaction of that file can end the node",
                 "check that disk; if rift reclaim fails on that node, replace its data directory");
     if (!status->disk || *status->disk == env::Space{}) continue;
     const std::string room = fmt::format("{} has {} MB free, and reserves {} MB for internal use", name,
                                          status->disk->free_bytes / 1'000'000, status->disk->reserve_bytes / 1'000'000);
     if (status->disk->is_full()) {
-      it.report(Severity::problem, room + ": it refuses puts", "delete keys, or add disk space");
+      it.report(status->identity.node, Severity::problem, room + ": it refuses puts", "delete keys, or add disk space");
     } else if (status->disk->free_bytes < status->disk->reserve_bytes + free_bytes_advised) {
-      it.report(Severity::warning, room, "add disk space before the node refuses puts");
+      it.report(status->identity.node, Severity::warning, room, "add disk space before the node refuses puts");
     }
   }
   const bool are_tested = std::ranges::all_of(it.nodes, [](const auto& node) { return node.second->sync.has_value(); });
@@ -140,7 +145,7 @@ void examine_limits(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     const std::uint64_t files = status->process.open_files_max;
     if (files != 0 && files < open_files_advised)
-      it.report(Severity::warning,
+      it.report(status->identity.node, Severity::warning,
                 fmt::format("{} may open only {} files, which limits client connections", name, files),
                 "raise LimitNOFILE= or ulimit -n to 16384");
     for (const auto& [counter_name, what, remedy] :
@@ -153,24 +158,26 @@ void examine_limits(Examination it) {
           {"refused_overloaded", "requests due to overload", "slow the clients down, or add nodes"}}) {
       const auto found = status->counters.find(counter_name);
       if (found != status->counters.end() && found->second > 0)
-        it.report(Severity::warning, fmt::format("{} has refused {} {} since startup", name, found->second, what),
-                  remedy);
+        it.report(status->identity.node, Severity::warning,
+                  fmt::format("{} has refused {} {} since startup", name, found->second, what), remedy);
     }
   }
   it.otherwise("no node has reached a connection or request limit");
 }
 
 void examine_versions(Examination it) {
-  std::set<std::string> releases;
-  std::vector<std::string> each;
+  std::map<std::string, std::vector<NodeId>> releases;
   for (const auto& [name, status] : it.nodes) {
-    const std::string release = status->process.release.empty() ? "an earlier release" : status->process.release;
-    releases.insert(release);
-    each.push_back(fmt::format("{} runs {}", name, release));
+    const std::string& release = status->process.release;
+    releases[release.empty() ? "an earlier release" : release].push_back(status->identity.node);
   }
+  std::vector<std::string> each;
+  each.reserve(releases.size());
+  for (const auto& [release, nodes] : releases)
+    each.push_back(fmt::format("{} {} {}", names_of(nodes), nodes.size() == 1 ? "runs" : "run", release));
   if (releases.size() > 1)
-    it.report(Severity::warning, fmt::format("{}", fmt::join(each, ", ")), "finish the upgrade, one node at a time");
-  it.otherwise(fmt::format("all nodes run {}", fmt::join(releases, "")));
+    it.report(Severity::warning, fmt::format("{}", fmt::join(each, "; ")), "finish the upgrade, one node at a time");
+  it.otherwise("all nodes run " + (releases.empty() ? "" : releases.begin()->first));
 }
 
 void examine_certificates(Examination it) {
@@ -179,18 +186,19 @@ void examine_certificates(Examination it) {
     const ProcessStatus& process = status->process;
     is_closed = is_closed || process.exposure == Exposure::closed;
     if (process.exposure == Exposure::insecure)
-      it.report(Severity::warning, name + " is INSECURE: anyone who can connect to it can read and delete all data",
+      it.report(status->identity.node, Severity::warning,
+                name + " is INSECURE: anyone who can connect to it can read and delete all data",
                 "set node.tls; see docs/reference/security.md");
     // One failure may have met a renewal that was half done.
     if (const auto failed = status->counters.find("certificate_failures");
         failed != status->counters.end() && failed->second > 1)
       it.report(
-          Severity::problem,
+          status->identity.node, Severity::problem,
           fmt::format("the files in node.tls of {} are invalid: the node would fail to restart{}", name,
                       process.certificate_trouble.empty() ? "" : " (" + process.certificate_trouble + ")"),
           fmt::format("look for server.certificate in its log, or issue new files with rift certs node {}", name));
     if (const std::string warning = access::expiry_warning(process.certificate_end, process.now); !warning.empty())
-      it.report(process.certificate_end <= process.now ? Severity::problem : Severity::warning,
+      it.report(status->identity.node, process.certificate_end <= process.now ? Severity::problem : Severity::warning,
                 fmt::format("the {}certificate of {} {}", process.ca_expires_first ? "CA " : "", name, warning),
                 process.ca_expires_first
                     ? access::change_authority_hint
@@ -264,6 +272,39 @@ std::vector<Diagnosis> diagnose(const Survey& survey) {
   examine_data({survey, "data", all});
   Examination(survey, "regions", all).report(diagnose_regions(survey));
   return all;
+}
+
+std::vector<Diagnosis> summarize(const std::vector<Diagnosis>& findings) {
+  constexpr std::size_t shown_max = 3;
+  using Kind = std::tuple<std::string, Severity, std::string>;
+  // Different faults have different remedies. Those of one fault differ only in what they name.
+  const auto kind_of = [](const Diagnosis& found) {
+    std::string remedy = found.remedy;
+    std::erase_if(remedy, [](char letter) { return letter >= '0' && letter <= '9'; });
+    return Kind(found.topic, found.severity, remedy.substr(0, remedy.find('(')));
+  };
+  std::map<Kind, std::vector<NodeId>> subjects;
+  for (const Diagnosis& found : findings) {
+    if (found.node != NodeId()) subjects[kind_of(found)].push_back(found.node);
+  }
+  std::vector<Diagnosis> shown;
+  std::map<Kind, std::size_t> seen;
+  for (const Diagnosis& found : findings) {
+    const Kind kind = kind_of(found);
+    std::vector<NodeId> nodes = subjects[kind];
+    const bool is_too_many = found.node != NodeId() && nodes.size() > shown_max + 1;
+    const std::size_t position = is_too_many ? seen[kind]++ : 0;
+    if (position < shown_max) shown.push_back(found);
+    if (position != shown_max) continue;
+    nodes.erase(nodes.begin(), nodes.begin() + shown_max);
+    const std::size_t hidden = nodes.size();
+    nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
+    shown.push_back({.topic = found.topic,
+                     .severity = found.severity,
+                     .cause = fmt::format("{} more, on {}", hidden, names_of(nodes)),
+                     .remedy = "rift doctor --all"});
+  }
+  return shown;
 }
 
 }  // namespace rift::admin

@@ -15,9 +15,13 @@ struct Diagnosis {
   Severity severity = Severity::ok;
   std::string cause;
   std::string remedy{};
+  NodeId node{};  // 0: it is not about a single node
 };
 
 // At least one for each topic, but none about regions in a cluster without them.
 std::vector<Diagnosis> diagnose(const Survey& survey);
+// For a large cluster. Keeps three findings about single nodes for each kind of fault, and
+// replaces the others by one that names their nodes.
+std::vector<Diagnosis> summarize(const std::vector<Diagnosis>& findings);
 
 }  // namespace rift::admin

@@ -118,6 +118,7 @@ class NetworkExamination {
     report(to_string(node) + " " + what,
            fmt::format("check the network and firewall of {} (peer address {}), and the logs for node.peer_refused",
                        to_string(node), survey_.catalog.member(node)->peer_address));
+    found_.back().node = node;
   }
   void report(std::string cause, std::string remedy, Diagnosis::Severity severity = Diagnosis::Severity::problem) {
     found_.push_back({.topic = {}, .severity = severity, .cause = std::move(cause), .remedy = std::move(remedy)});

@@ -63,6 +63,7 @@ void find_lagging_nodes(const Survey& survey, std::vector<Diagnosis>& found) {
     found.push_back(replica_problem(
         fmt::format("{} {}; it does not count in {}", to_string(node), state, health::short_list(names, 1)),
         fmt::format("stop no other node yet; rift members caught-up {} --wait shows the progress", to_string(node))));
+    found.back().node = node;
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/node_list.h"
 #include "topology/owners.h"
 
 namespace rift::chaos::storm {
@@ -16,6 +17,7 @@ constexpr Duration load_period = std::chrono::milliseconds(60);
 // A forbidden request gets one attempt of this length. Its node must answer before the end.
 constexpr Duration refusal_deadline = std::chrono::seconds(2);
 constexpr Duration unlock_time = std::chrono::seconds(1);
+constexpr std::size_t sample_size = 6;
 constexpr std::uint64_t first_audit_sink = 650'000;  // no other client uses these
 
 struct RequestKind {
@@ -149,18 +151,34 @@ void Audit::check_service_kept(const Service& before, const Service& after) {
   }
 }
 
+// Two of the sample are the members that the faults hit hardest.
+void Audit::choose_sample() {
+  if (run_.options.nodes == 0) return;
+  const model::Faults faults = situation_.faults(situation_.map());
+  std::map<NodeId, std::size_t> hits;
+  for (const auto& [from, to] : faults.cuts) ++hits[from], ++hits[to];
+  for (const auto* nodes : {&faults.hanging, &faults.full}) {
+    for (const NodeId id : *nodes) hits[id] += limits::members_max;
+  }
+  std::vector<NodeId> others = situation_.running_members();
+  for (std::size_t i = 0; i < sample_size && !others.empty(); ++i) {
+    const NodeId hardest = std::ranges::max(others, {}, [&](NodeId id) { return hits[id]; });
+    std::erase(others, i < 2 ? hardest : NodeId(others[run_.world.random().below(others.size())]));
+  }
+  unsampled_ = {others.begin(), others.end()};
+}
+
 Audit::Service Audit::run(const std::string& when, const health::Survey& survey) {
   when_ = when;
   run_.world.tell("outages: audit " + when);
   probes_.clear();
-  maps_.clear();
-  for (const NodeId id : situation_.running_members())
-    cluster_.node(id).admin().catalog([&](Result<topology::Catalog> map) { maps_[id] = MUST(std::move(map)); });
+  maps_ = situation_.own_maps();
   for (const auto& [id, map] : maps_) {
     const auto shared = std::make_shared<const topology::Catalog>(map);
     for (const Duty duty : {Duty::must_not, Duty::may, Duty::must}) client_of(id, duty).observe(shared);
+    const model::Faults faults = situation_.faults_and_distrust(map, maps_);
     for (const auto& [name, keyspace] : map.keyspaces) {
-      if (keyspace.id != topology::system_keyspace) add_probes(id, map, keyspace);
+      if (keyspace.id != topology::system_keyspace) add_probes(id, keyspace, faults);
     }
   }
   for (Probe& probe : probes_) send_probe(probe);
@@ -171,8 +189,7 @@ Audit::Service Audit::run(const std::string& when, const health::Survey& survey)
   return service;
 }
 
-void Audit::add_probes(NodeId id, const topology::Catalog& map, const topology::Keyspace& keyspace) {
-  const model::Faults faults = situation_.faults_and_distrust(map);
+void Audit::add_probes(NodeId id, const topology::Keyspace& keyspace, const model::Faults& faults) {
   const auto add = [&](const RequestKind& kind, Level level, const std::vector<PartitionId>& partitions,
                        Duration staleness) {
     const std::string stem =
@@ -185,8 +202,18 @@ void Audit::add_probes(NodeId id, const topology::Catalog& map, const topology::
     probe.operation.level = staleness == Duration::zero() ? level : Level::unspecified;
     probe.operation.max_staleness = staleness;
     if (kind.verb == Verb::scan) probe.operation.partition = partitions.front();
-    add_probe(map, faults, std::move(probe));
+    add_probe(maps_.at(id), faults, std::move(probe));
   };
+  if (unsampled_.contains(id)) {
+    for (const topology::Partition& partition : keyspace.partitions) {
+      if (!holds(partition.owners, id)) continue;
+      for (const RequestKind& kind : std::span(ap_kinds).first(2)) {
+        add(kind, Level::majority, {partition.id}, {});
+        if (keyspace.read == Level::local_majority) add(kind, Level::local_majority, {partition.id}, {});
+      }
+    }
+    return;
+  }
   std::vector<PartitionId> all;
   for (const topology::Partition& partition : keyspace.partitions) all.push_back(partition.id);
   const auto any = [&] { return std::vector{all[run_.world.random().below(all.size())]}; };

@@ -1,6 +1,8 @@
 // Audit: sends every kind of request at every level through every running member, and compares the
 // responses with the model (model.h). Then it compares what /readyz, status and doctor say with
 // those responses. Between audits it keeps a light load at the default levels running.
+// In a large cluster, a sample of the members gets all requests. The others get only those that
+// decide whether their own partitions have a quorum.
 #pragma once
 
 #include <deque>
@@ -20,6 +22,7 @@ class Audit {
   void start_load();
   void stop_load() { is_loading_ = false; }
   void node_down(NodeId id);
+  void choose_sample();  // for the audits that follow
   // Runs the world. `survey` is a fresh one. Failures begin with `when`.
   Service run(const std::string& when, const health::Survey& survey);
   // Call these around a procedure. It must fail no request of the load that the cluster served
@@ -49,7 +52,7 @@ class Audit {
   // A client holds requests back behind those that hang, so each duty has its own.
   sim::SimClient& client_of(NodeId id, model::Duty duty);
   void load_again();
-  void add_probes(NodeId id, const topology::Catalog& map, const topology::Keyspace& keyspace);
+  void add_probes(NodeId id, const topology::Keyspace& keyspace, const model::Faults& faults);
   void add_probe(const topology::Catalog& map, const model::Faults& faults, Probe probe);
   void send_probe(Probe& probe);
   void check_locks(const health::Survey& survey);
@@ -68,7 +71,8 @@ class Audit {
   Situation& situation_;
   std::map<std::pair<NodeId, model::Duty>, std::unique_ptr<sim::SimClient>> clients_;
   std::map<std::pair<PartitionId, std::string>, Bytes> keys_;
-  std::map<NodeId, topology::Catalog> maps_;  // each running member's own, at the last audit
+  Situation::Maps maps_;  // at the last audit
+  std::set<NodeId> unsampled_;
   std::deque<Probe> probes_;
   std::size_t open_ = 0;
   std::string when_;

@@ -41,7 +41,7 @@ Audit::Observed Audit::observe_anywhere(const topology::Keyspace& keyspace, Leve
   for (const topology::Partition& partition : keyspace.partitions) {
     bool is_served = false;
     for (const NodeId id : nodes) {
-      if (!maps_.contains(id)) continue;
+      if (!maps_.contains(id) || (unsampled_.contains(id) && !holds(partition.owners, id))) continue;
       // A node that has missed a change of the map serves by other replicas than status shows.
       const topology::Partition* known = maps_.at(id).partition(partition.id);
       if (known == nullptr || *known != partition) return std::nullopt;
@@ -61,6 +61,7 @@ Audit::Observed Audit::observe_anywhere(const topology::Keyspace& keyspace, Leve
 Audit::Service Audit::check_readiness() {
   Service service;
   for (const auto& [id, map] : maps_) {
+    if (unsampled_.contains(id)) continue;
     const NodeStatus status = cluster_.status(id);
     const bool is_excused = !topology::is_active(map, id) || situation_.faults(map).hanging.contains(id);
     for (const auto& [name, keyspace] : map.keyspaces) {

@@ -67,6 +67,7 @@ std::string Procedures::run_one() {
       {"replace", [&] { return replace(); }},
       {"stop", [&] { return stop_a_node(); }},
       {"rebalance", [&] { return rebalance(); }}};
+  if (cluster_.nodes().size() >= limits::members_max) choices.erase(choices.begin());
   const bool has_shares = run_.options.extra == Extra::residency;
   if (has_shares) choices.insert(choices.end(), 4, {"relocate", [&] { return relocate(); }});
   if (is_healthy) {

@@ -20,7 +20,11 @@ void Situation::inject(bool may_be_partial) {
   std::erase(up, id);
   const NodeId other = up[random.below(up.size())];
   const bool has_regions = !cluster_.network().geography().regions.empty();
-  const std::vector<NodeId> group = has_regions ? members_in_region_of(id) : std::vector{id, other};
+  std::vector<NodeId> group = has_regions ? members_in_region_of(id) : std::vector{id, other};
+  if (!has_regions && run_.options.nodes > 0) {  // a rack, or a larger part of the cluster
+    const double share = random.unit() / 2;
+    std::ranges::copy_if(up, std::back_inserter(group), [&](NodeId it) { return it != other && random.chance(share); });
+  }
   const std::uint64_t kind = random.below(may_be_partial ? 10 : 8);
   if (kind == 2 && std::ranges::any_of(up, [&](NodeId node) { return !holds(group, node); })) {
     for (const NodeId node : group) kill(node);
@@ -56,7 +60,7 @@ bool Situation::kill_beside_new_disk() {
 void Situation::cut_off(const std::vector<NodeId>& side) {
   note("cut_off: " + names_of(side));
   std::vector<NodeId> rest;
-  for (std::uint32_t n = 1; n <= limits::members_max; ++n) {
+  for (std::uint32_t n = 1; n <= limits::members_max + run_.options.nodes; ++n) {
     if (!holds(side, NodeId(n))) rest.emplace_back(n);
   }
   cluster_.split({side, rest});
@@ -104,10 +108,14 @@ model::Faults Situation::faults(const topology::Catalog& map) const {
   return now;
 }
 
-model::Faults Situation::faults_and_distrust(const topology::Catalog& map) const {
-  std::map<NodeId, topology::Catalog> maps;
+Situation::Maps Situation::own_maps() const {
+  Maps maps;
   for (const NodeId id : running_members())
     cluster_.node(id).admin().catalog([&](Result<topology::Catalog> known) { maps[id] = MUST(std::move(known)); });
+  return maps;
+}
+
+model::Faults Situation::faults_and_distrust(const topology::Catalog& map, const Maps& maps) const {
   model::Faults now = faults(map);
   for (const auto& [node, known] : maps) {
     for (const auto& [other, member] : map.members) {
@@ -193,7 +201,7 @@ void Situation::end_procedure() {
 model::Replicas Situation::left_unfinished(const topology::Keyspace& keyspace,
                                            const topology::Partition& partition) const {
   const topology::Catalog now = map();
-  const model::Faults lasting = faults_and_distrust(now);
+  const model::Faults lasting = faults_and_distrust(now, own_maps());
   const auto works = [&](NodeId id) { return !lasting.hanging.contains(id) && !lasting.full.contains(id); };
   const auto awaited_by = [&](NodeId id) {
     std::set<NodeId> others(partition.owners.begin(), partition.owners.end());

@@ -14,6 +14,8 @@ constexpr Duration adapt_time = std::chrono::seconds(6);
 
 class Situation {
  public:
+  using Maps = std::map<NodeId, topology::Catalog>;  // each running member's own
+
   Situation(Run& run, sim::Cluster& cluster) : run_(run), cluster_(cluster) {}
 
   // Injects a random fault. Those that divide the network unevenly need `may_be_partial`.
@@ -37,11 +39,12 @@ class Situation {
   model::Faults faults(const topology::Catalog& map) const;
   // A node that has missed the arrival of a member, or of its new disk, must not trust it. So that
   // link counts as cut.
-  model::Faults faults_and_distrust(const topology::Catalog& map) const;
+  model::Faults faults_and_distrust(const topology::Catalog& map, const Maps& maps) const;
   model::Replicas replicas(const topology::Keyspace& keyspace, const topology::Partition& partition) const;
   bool is_healthy() const;
   bool is_partial() const { return is_partial_; }
   topology::Catalog map() const;  // the newest that a running node has, or had last
+  Maps own_maps() const;
   std::vector<NodeId> running_members() const;
   std::vector<NodeId> members_in_region_of(NodeId id) const;
   void note(const std::string& what);

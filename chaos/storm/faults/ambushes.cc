@@ -62,12 +62,13 @@ bool Storm::duel() {
   const auto leader = leader_of_a_whole_cluster(name);
   if (!leader || duel_) return false;
   note("election_duel");
-  auto candidates = cluster_.ids();
+  auto candidates = nodes_of(name);
   std::erase(candidates, *leader);
   while (candidates.size() > 2)
     candidates.erase(candidates.begin() + static_cast<std::ptrdiff_t>(random().below(candidates.size())));
-  duel_ =
-      Duel{.partition = cluster_.keyspace(name)->partitions.front().id, .candidates = {candidates[0], candidates[1]}};
+  duel_ = Duel{.partition = cluster_.keyspace(name)->partitions.front().id,
+               .name = name,
+               .candidates = {candidates[0], candidates[1]}};
 
   cluster_.heal();
   cluster_.network().cut(candidates[0], candidates[1]);
@@ -78,7 +79,7 @@ bool Storm::duel() {
   const bool swapped = random().chance(0.5);
   cluster_.node(candidates[swapped ? 1 : 0]).disk().stall(first);
   cluster_.node(candidates[swapped ? 0 : 1]).disk().stall(second);
-  for (const NodeId id : cluster_.ids()) {
+  for (const NodeId id : nodes_of(name)) {
     if (duel_->candidates.contains(id)) continue;
     cluster_.node(id).crash(any_crash());
     went_down(id);
@@ -94,7 +95,7 @@ void Storm::on_frame_in_duel(NodeId from, NodeId to, const Bytes& frame) {
   if (duel_->winner == NodeId()) duel_->winner = to;
   if (duel_->winner != to || !duel_->granted_by.insert(from).second) return;
   cluster_.world().after(Duration(0), [this, from] { reboot(from, any_crash()); });
-  const auto ids = cluster_.ids();
+  const auto ids = nodes_of(duel_->name);
   if (duel_->granted_by.size() + 1 < topology::majority(static_cast<std::uint32_t>(ids.size()))) return;
   cut_outgoing(to);
   note("election_duel_won");
@@ -241,7 +242,7 @@ bool Storm::lose_appends() {
   const auto leader = leader_of_a_whole_cluster(options_.cp_keyspace);
   if (!leader) return false;
   note("lost_appends");
-  auto followers = cluster_.ids();
+  auto followers = nodes_of(options_.cp_keyspace);
   std::erase(followers, *leader);
   const std::size_t needed = topology::majority(static_cast<std::uint32_t>(followers.size() + 1)) - 1;
   cluster_.heal();

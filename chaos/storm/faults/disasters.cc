@@ -245,7 +245,7 @@ void Storm::reuse_id_when_removed(NodeId lost) {
   administrator_.forget(lost, [this, lost] {
     if (!cluster_.node(lost).is_up()) restart(lost);
     administrator_.add(lost, [this] {
-      administrator_.set_copies(options_.cp_keyspace, initial_nodes_, [this] {
+      administrator_.set_copies(options_.cp_keyspace, cp_copies(), [this] {
         note("lost_owner_followed");
         is_membership_changing_ = false;
         open_with_extra(extra_tries);  // to lose another one

@@ -137,8 +137,15 @@ void Storm::strike() {
   }
 }
 
+std::vector<NodeId> Storm::nodes_of(const std::string& name) {
+  auto owners = cp_copies() < initial_nodes_ ? cluster_.owners(name) : std::vector<NodeId>();
+  return owners.size() < 3 ? cluster_.ids() : owners;
+}
+
+// In a large cluster, half of the faults aim at the cp keyspace. Few would hit it by chance.
 NodeId Storm::any_node() {
-  const auto ids = cluster_.ids();
+  const bool is_aimed = cp_copies() < initial_nodes_ && random().chance(0.5);
+  const auto ids = is_aimed ? nodes_of(options_.cp_keyspace) : cluster_.ids();
   return ids[random().below(ids.size())];
 }
 
@@ -389,13 +396,14 @@ void Storm::stop_cleanly(NodeId id) {
 // The leader restarts, and while the nodes vote, they are killed and restart within the same
 // election. A vote must survive that.
 void Storm::disturb_election() {
-  const auto leader = cluster_.leader_of(random().chance(0.5) ? "bank" : "_system");
+  const std::string name = random().chance(0.5) ? "bank" : "_system";
+  const auto leader = cluster_.leader_of(name);
   if (!leader || !cluster_.node(*leader).is_up()) return;
   note("disturbed_election");
   cluster_.node(*leader).crash(sim::SimDisk::Crash::kill);
   went_down(*leader);
   restart(*leader);
-  for (const NodeId id : cluster_.ids()) {
+  for (const NodeId id : nodes_of(name)) {
     // Slow disks delay vote requests, so that several candidates compete in one term.
     cluster_.node(id).disk().stall(
         random().between(Duration(std::chrono::milliseconds(50)), Duration(std::chrono::milliseconds(400))));

@@ -32,6 +32,7 @@ class Storm {
     std::string reborn_keyspace = "reborn";  // exists only with Extra::rebirths
     std::optional<Extra> extra{};
     bool loses_configurations = false;  // whether lose_a_configuration() strikes
+    std::uint32_t cp_copies = 0;        // of the cp keyspace; 0: one on each initial node
   };
   // `down` is called for every node that goes down, and must tell the clients.
   Storm(sim::Cluster& cluster, Prober& prober, const Options& options, std::function<void(NodeId)> down)
@@ -66,6 +67,7 @@ class Storm {
  private:
   struct Duel {  // an election in which two candidates compete in one term
     PartitionId partition;
+    std::string name;  // of its keyspace
     std::set<NodeId> candidates;
     NodeId winner{};  // the first to receive a vote; 0: none yet
     std::set<NodeId> granted_by{};
@@ -153,6 +155,9 @@ class Storm {
   void hide_a_commit(NodeId coordinator, NodeId participant);
   void delay_links_of(NodeId id);
 
+  std::uint32_t cp_copies() const { return options_.cp_copies > 0 ? options_.cp_copies : initial_nodes_; }
+  // All nodes. If only some hold the cp keyspace, then the owners of the keyspace `name`.
+  std::vector<NodeId> nodes_of(const std::string& name);
   NodeId any_node();
   bool is_usable(NodeId id);  // up, and not about to stop
   // Whether a majority of the members would still be up. One that is about to stop counts as up.

@@ -1,6 +1,7 @@
 // Storm: what administrators do meanwhile. One new node at a time (the guest) joins, gets a copy of
 // the cp keyspace and a vote, has its disk replaced, and leaves. Leaderships are transferred, and a
 // keyspace is created and dropped. Whatever was begun is completed, even after the storm.
+#include "base/limits.h"
 #include "base/node_list.h"
 #include "chaos/storm/faults/storm.h"
 
@@ -33,7 +34,7 @@ void Storm::change_membership() {
 }
 
 void Storm::add_guest() {
-  if (cluster_.nodes().size() >= initial_nodes_ + guests_max) return;
+  if (cluster_.nodes().size() >= std::min(initial_nodes_ + guests_max, limits::members_max)) return;
   if (!cluster_.network().geography().regions.empty()) return;  // it would need a region
   // The recreated keyspace may be ap and get a copy on the guest. Without comparisons, which these
   // runs switch off, that copy could not move away.
@@ -43,7 +44,7 @@ void Storm::add_guest() {
   guest_ = id;
   is_membership_changing_ = true;
   administrator_.add(id, [this] {
-    administrator_.set_copies(options_.cp_keyspace, initial_nodes_ + 1, [this] {
+    administrator_.set_copies(options_.cp_keyspace, cp_copies() + 1, [this] {
       note("member_added");
       is_membership_changing_ = false;
     });
@@ -55,12 +56,12 @@ void Storm::add_guest() {
 void Storm::shrink_and_grow() {
   if (is_membership_changing_ || guest_ || has_mover(options_.extra)) return;
   lose_a_configuration();
-  const auto copies = static_cast<std::uint32_t>(random().between(std::uint64_t{1}, std::uint64_t{initial_nodes_ - 1}));
+  const auto copies = static_cast<std::uint32_t>(random().between(std::uint64_t{1}, std::uint64_t{cp_copies() - 1}));
   is_membership_changing_ = true;
   administrator_.set_copies(options_.cp_keyspace, copies, [this] {
     const Duration pause = random().between(Duration(0), Duration(std::chrono::seconds(1)));
     cluster_.world().after(pause, [this] {
-      administrator_.set_copies(options_.cp_keyspace, initial_nodes_, [this] {
+      administrator_.set_copies(options_.cp_keyspace, cp_copies(), [this] {
         note("copies_shrunk_and_grown");
         is_membership_changing_ = false;
       });
@@ -82,7 +83,7 @@ void Storm::replace_guest_disk() {
 
 void Storm::retire_guest() {
   is_membership_changing_ = true;
-  administrator_.set_copies(options_.cp_keyspace, initial_nodes_, [this, id = *guest_] { remove_guest(id); });
+  administrator_.set_copies(options_.cp_keyspace, cp_copies(), [this, id = *guest_] { remove_guest(id); });
 }
 
 // An earlier request for more copies, whose answer was lost, may take effect only now. Then lower
@@ -90,11 +91,11 @@ void Storm::retire_guest() {
 void Storm::remove_guest(NodeId id) {
   const auto verb = [this, id](Admin& admin, Admin::Done<topology::Catalog> done) {
     const auto bank = cluster_.keyspace(options_.cp_keyspace);
-    if (!bank || bank->copies <= initial_nodes_)
+    if (!bank || bank->copies <= cp_copies())
       return admin.change_members({.kind = topology::MemberChange::Kind::remove, .node = id}, std::move(done));
     MARK(&cluster_.world().recorder(), "sim.late_wish_carried_out");
     admin.alter_keyspace(
-        {.name = bank->name, .read = {}, .write = {}, .copies = initial_nodes_},
+        {.name = bank->name, .read = {}, .write = {}, .copies = cp_copies()},
         [done = std::move(done)](const Result<topology::Catalog>&) {
           done(fail(
               Code::not_ready,

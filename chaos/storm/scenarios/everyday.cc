@@ -34,7 +34,10 @@ constexpr std::uint64_t first_watcher_sink = 800'000;  // no client uses these
 
 struct Shape {
   sim::Cluster::Options cluster;
+  std::uint32_t cp_copies = 3;
   std::uint32_t ap_copies = 3;
+  std::uint32_t things_partitions = 3;
+  std::uint32_t ap_partitions = 4;
   load::LoadOptions load;
   run::SimStore::Options store;  // how the clients of the load retry and use tokens
 };
@@ -44,6 +47,14 @@ Shape draw_shape(sim::World& world, const RunOptions& options, std::optional<Ext
   Shape shape;
   const bool is_large = extra && needs_five_nodes(*extra);
   shape.cluster.nodes = random.chance(0.5) && !is_large ? 3 : 5;
+  shape.cp_copies = shape.cluster.nodes;
+  if (options.nodes > 0) {
+    shape.cluster.nodes = options.nodes;
+    shape.cluster.check_invariants = options.seed % 8 == 0;  // small clusters pay for that
+    shape.cp_copies = 5;
+    shape.things_partitions = std::max(3U, options.nodes / 8);
+    shape.ap_partitions = std::max(4U, options.nodes / 3);  // so that most nodes own one
+  }
   shape.cluster.disk.make_store = options.make_store;
   shape.cluster.cp.history.large_value_bytes_min = options.large_value_bytes_min();
   shape.cluster.shards = options.seed % 2 == 0 ? 3 : 1;
@@ -70,7 +81,7 @@ Shape draw_shape(sim::World& world, const RunOptions& options, std::optional<Ext
     shape.cluster.cp.history.revisions_max = random.between(std::uint64_t{16}, std::uint64_t{256});
   shape.cluster.cp.verify_every = 64;
   shape.cluster.cp.spread_after = random.between(Duration(std::chrono::seconds(2)), Duration(std::chrono::seconds(10)));
-  shape.ap_copies = random.chance(0.5) || is_large ? 3 : shape.cluster.nodes;
+  shape.ap_copies = random.chance(0.5) || is_large ? 3 : shape.cp_copies;
   shape.store.retry = random.chance(0.7);
   shape.store.deduplicate = shape.store.retry || random.chance(0.5);
   shape.load.seed = random.next();
@@ -90,6 +101,7 @@ Shape draw_shape(sim::World& world, const RunOptions& options, std::optional<Ext
   shape.load.keyspaces = {bank, carts};
   shape.load.clients_per_node = static_cast<std::uint32_t>(random.between(std::uint64_t{1}, std::uint64_t{2}));
   shape.load.period = random.between(Duration(std::chrono::milliseconds(20)), Duration(std::chrono::milliseconds(100)));
+  shape.load.period *= shape.cluster.nodes / shape.cp_copies;  // more clients, but no more requests
   const Duration timeout =
       random.between(Duration(std::chrono::milliseconds(200)), Duration(std::chrono::milliseconds(1500)));
   shape.load.length = options.storm + calm_time;
@@ -106,9 +118,9 @@ Shape draw_shape(sim::World& world, const RunOptions& options, std::optional<Ext
 // The load uses `bank` and `carts`, and ObjectLoad keeps counters, lists and locks in `things`. The
 // storm and others have these names as defaults of their options.
 std::vector<topology::KeyspaceSpec> everyday_keyspaces(const Shape& shape) {
-  return {{.name = "bank", .mode = Mode::cp, .copies = shape.cluster.nodes},
-          {.name = "things", .mode = Mode::cp, .copies = shape.cluster.nodes, .partitions = 3},
-          {.name = "carts", .mode = Mode::ap, .copies = shape.ap_copies, .partitions = 4}};
+  return {{.name = "bank", .mode = Mode::cp, .copies = shape.cp_copies},
+          {.name = "things", .mode = Mode::cp, .copies = shape.cp_copies, .partitions = shape.things_partitions},
+          {.name = "carts", .mode = Mode::ap, .copies = shape.ap_copies, .partitions = shape.ap_partitions}};
 }
 
 // The loads and trials of the seed's extra, beside the storm.
@@ -286,7 +298,8 @@ Result<void> play_everyday(Run& run) {
     actors.push_back(actor_of(*watching.back()));
   }
   Extras extras(cluster, extra, run.on_down());
-  Storm storm(cluster, prober, {.extra = extra, .loses_configurations = !extra && options.seed % 4 == 2},
+  Storm storm(cluster, prober,
+              {.extra = extra, .loses_configurations = !extra && options.seed % 4 == 2, .cp_copies = shape.cp_copies},
               run.on_down());
   run::Observer observer(world, cluster, {});
   observer.start();

@@ -18,25 +18,35 @@ using namespace std::chrono_literals;
 constexpr Duration storm_time_per_outage = 3s;  // of RunOptions::storm
 constexpr std::uint32_t spare_ids = 8;          // of each region
 
+// Returns the number of nodes in each region.
+std::vector<std::uint32_t> draw_region_sizes(Rng& random, std::uint32_t nodes) {
+  const std::vector<std::vector<std::uint32_t>> shapes = {{1, 1, 1}, {3, 1}, {3, 1, 1}, {3, 2, 1},
+                                                          {3, 3},    {3, 2}, {3, 3, 3}};
+  if (nodes == 0) return shapes[random.below(shapes.size())];
+  const std::uint32_t regions = nodes >= 9 && random.chance(0.7) ? 3 : 2;
+  std::vector<std::uint32_t> sizes(regions, std::min(3U, nodes / regions));
+  // The first region gets most of the others.
+  for (std::uint32_t n = regions * sizes.front(); n < nodes; ++n) ++sizes[random.below(regions + 1) % regions];
+  return sizes;
+}
+
 sim::Cluster::Options draw_outage_cluster(Rng& random, const RunOptions& options) {
   sim::Cluster::Options cluster;
-  cluster.nodes = 3 + static_cast<std::uint32_t>(random.below(3));
+  cluster.nodes = options.nodes > 0 ? options.nodes : 3 + static_cast<std::uint32_t>(random.below(3));
   cluster.disk = {.keeps_lineage = false, .keeps_tombstones = false, .make_store = options.make_store};
   cluster.check_invariants = options.seed % 16 < 2;  // the other scenarios pay for that
   cluster.tests_disks = true;
   cluster.cp.spread_after = 2s;
   cluster.ap = {.compare_every = 2s, .purge_after = 1s};
   if (options.seed % 2 == 0 && options.extra != Extra::residency) return cluster;
-  const std::vector<std::vector<std::uint32_t>> shapes = {{1, 1, 1}, {3, 1}, {3, 1, 1}, {3, 2, 1},
-                                                          {3, 3},    {3, 2}, {3, 3, 3}};
-  const std::vector<std::uint32_t>& sizes = shapes[random.below(shapes.size())];
+  const std::vector<std::uint32_t> sizes = draw_region_sizes(random, options.nodes);
   const Duration longest = random.chance(0.3) ? 200ms : 40ms;
   fault::Geography& geography = cluster.network.geography;
   cluster.nodes = 0;
   for (std::uint32_t i = 0; i < sizes.size(); ++i) {
     fault::Region region{.name = fmt::format("r{}", i + 1), .nodes = {}};
     for (std::uint32_t n = 0; n < sizes[i]; ++n) region.nodes.emplace_back(++cluster.nodes);
-    for (std::uint32_t n = 0; n < spare_ids; ++n) region.nodes.emplace_back(10 * (i + 1) + n);
+    for (std::uint32_t n = 0; n < spare_ids && options.nodes == 0; ++n) region.nodes.emplace_back(10 * (i + 1) + n);
     for (const fault::Region& other : geography.regions)
       geography.round_trips[{other.name, region.name}] = random.between(longest / 4, longest);
     geography.regions.push_back(std::move(region));
@@ -59,6 +69,15 @@ std::vector<topology::KeyspaceSpec> draw_outage_keyspaces(Rng& random, const sim
            .mode = Mode::cp,
            .copies = std::min(cluster.nodes, 5U),
            .leader_region = has_regions ? "r1" : ""}};
+}
+
+// Gives the keyspaces of a large cluster few replicas of many partitions, so most nodes hold some.
+void spread_thinly(std::vector<topology::KeyspaceSpec>& keyspaces, const sim::Cluster::Options& cluster) {
+  const auto regions = static_cast<std::uint32_t>(cluster.network.geography.regions.size());
+  for (topology::KeyspaceSpec& spec : keyspaces) {
+    if (spec.name == "carts") spec.copies = std::min(cluster.nodes, regions > 0 ? 3 * regions : 5);
+    if (spec.name != "locks") spec.partitions = std::max(2U, cluster.nodes / (2 * spec.copies));
+  }
 }
 
 class OutageRun {
@@ -97,6 +116,7 @@ class OutageRun {
     const std::uint64_t faults = has_procedure ? random.below(4) : 1 + random.below(3);
     for (std::uint64_t i = 0; i < faults; ++i) situation_.inject(/*may_be_partial=*/!has_procedure);
     run_.world.run_for(adapt_time);
+    audit_.choose_sample();
     const Audit::Service before = audit("under lasting faults");
     if (has_procedure && run_.result.passed()) follow_a_guide(before);
     const bool is_aimed = has_procedure && random.chance(0.5) && situation_.kill_beside_new_disk();
@@ -155,6 +175,7 @@ Result<void> play_outages(Run& run) {
   const sim::Cluster::Options shape = draw_outage_cluster(run.world.random(), run.options);
   sim::Cluster& cluster = run.make_cluster(shape);
   auto keyspaces = draw_outage_keyspaces(run.world.random(), shape);
+  if (run.options.nodes > 0) spread_thinly(keyspaces, shape);
   if (run.options.extra == Extra::residency) place_by_region(keyspaces, shape, run.world.random());
   TRY(run.set_up(keyspaces));
   OutageRun(run, cluster).play();

@@ -135,7 +135,9 @@ Result<RestartAnswer> check_until_passed(const RestartCheck& check) {
     auto answer = check_once(check);
     const auto now = std::chrono::steady_clock::now();
     if (!check.waits || !is_worth_waiting(answer) || now - begun >= limit) return answer;
-    const std::string progress = answer ? reasons_of(answer->obstacles).front() : answer.error().detail;
+    const std::string progress = !answer                                       ? answer.error().detail
+                                 : check.kind == RestartCheck::Kind::caught_up ? answer->obstacles.front().why
+                                                                               : reasons_of(answer->obstacles).front();
     const std::string left = answer ? time_left.describe(answer->keys_left, Time(now.time_since_epoch())) : "";
     if (now - shown_at >= progress_line_period && std::exchange(shown, progress) != progress) {
       say(stderr, fmt::format("waiting ({}{}): {}\n", health::short_time(now - begun), left, progress));

@@ -28,7 +28,11 @@ class ProgressLine {
  public:
   void show(const experiment::Progress& progress) {
     const double at = to_seconds(progress.at);
-    std::string line = fmt::format("{:5.1f} s of {:.0f}  {:<30.30}", at, to_seconds(progress.length), progress.phase);
+    // A phase is cut between words, because a part of "n17" would name another node.
+    constexpr std::size_t columns = 30;
+    std::string phase = progress.phase;
+    if (phase.size() > columns) phase = phase.substr(0, phase.rfind(' ', columns - 4)) + " ...";
+    std::string line = fmt::format("{:5.1f} s of {:.0f}  {:<30.30}", at, to_seconds(progress.length), phase);
     // A program without a history has no operations to count.
     if (progress.operations > 0)
       line += fmt::format(" {:>7} operations, {} pending", progress.operations, progress.open);

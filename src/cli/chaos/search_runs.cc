@@ -20,9 +20,10 @@ namespace {
 // An earlier run may have had more nodes or programs.
 void remove_node_files(const std::string& report) {
   std::error_code error;
-  for (const auto& [folder, pattern] : {std::pair("/programs", "program-[1-9]*-n[1-9].*"), {"/logs", "n[1-9].*log"}}) {
+  for (const auto& [folder, pattern] :
+       {std::pair("/programs", "program-[1-9]*-n+([0-9]).*"), {"/logs", "n+([0-9]).*log"}}) {
     for (const auto& file : std::filesystem::directory_iterator(report + folder, error)) {
-      if (::fnmatch(pattern, file.path().filename().c_str(), 0) == 0) std::filesystem::remove(file, error);
+      if (::fnmatch(pattern, file.path().filename().c_str(), FNM_EXTMATCH) == 0) std::filesystem::remove(file, error);
     }
   }
 }

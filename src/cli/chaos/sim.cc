@@ -32,6 +32,7 @@ struct SimOptions {
   std::size_t jobs = 0;
   std::string storm = "6s";
   std::string extra;
+  std::string nodes;
   std::string row;
   bool rows = false;
   bool list = false;
@@ -57,6 +58,20 @@ Result<Range> parse_range(const std::string& text) {
   if (good && range.first <= range.last && range.last - range.first < seeds_max && range.last <= seed_last_max)
     return range;
   return rift::fail(Code::invalid, "'" + text + "' is not a seed or a range of seeds; use a form such as 17 or 1..200");
+}
+
+// Without --nodes, the range is 0..0.
+Result<Range> parse_sizes(const SimOptions& options) {
+  if (options.nodes.empty()) return Range{.first = 0, .last = 0};
+  const auto sizes = parse_range(options.nodes);
+  if (!sizes || sizes->first < chaos::storm::chosen_nodes_min || sizes->last > limits::members_max)
+    return rift::fail(Code::invalid,
+                      fmt::format("--nodes takes a number from {} to {}, or a range such as 10..64; not '{}'",
+                                  chaos::storm::chosen_nodes_min, limits::members_max, options.nodes));
+  if (const auto extra = chaos::storm::find_extra(options.extra); extra && !can_have_size(*extra))
+    return rift::fail(Code::invalid,
+                      fmt::format("--with {} draws its own clusters; leave out --nodes or --with", options.extra));
+  return *sizes;
 }
 
 chaos::sim::World::Narrator narrator() {
@@ -105,8 +120,9 @@ Exit sim(const Context& context, const SimOptions& options) {
   const auto range = parse_range(options.seeds);
   if (range && (options.rows || !options.row.empty())) return rows(context, options, *range);
   const auto storm = parse_duration(options.storm);
-  if (!range || !storm) {
-    show_error(context.format, range ? storm.error() : range.error());
+  const auto sizes = parse_sizes(options);
+  if (!range || !storm || !sizes) {
+    show_error(context.format, !range ? range.error() : !storm ? storm.error() : sizes.error());
     return Exit::usage;
   }
   const SeedsOptions seeds_options{.first_seed = range->first,
@@ -114,6 +130,8 @@ Exit sim(const Context& context, const SimOptions& options) {
                                    .storm = options.storm,
                                    .storm_time = *storm,
                                    .extra = options.extra,
+                                   .nodes_min = static_cast<std::uint32_t>(sizes->first),
+                                   .nodes_max = static_cast<std::uint32_t>(sizes->last),
                                    .twice = options.twice,
                                    .jobs = options.job_count()};
   if (options.tell && !options.trace) return tell_run(options_of(seeds_options, seeds_options.first_seed));
@@ -141,6 +159,10 @@ void add_sim(CLI::App& app, Context& context) {
                    "`outages` checks availability under faults that stay, and `residency` does so with replicas per "
                    "region; see docs/design/testing.md")
       ->check(CLI::IsMember(extras));
+  verb->add_option("--nodes", options->nodes,
+                   "Size of a larger cluster, 5 to 64, or a range such as 10..64 that the seeds go through "
+                   "(default: a small one). Not with mixed, regions, rolling or transactions")
+      ->excludes("--row", "--rows");
   verb->add_option("--jobs", options->jobs, "Number of seeds to run in parallel (default: one per core)")
       ->check(CLI::Range(std::size_t{1}, jobs_max));
   verb->add_flag("--twice", options->twice,
@@ -150,6 +172,7 @@ void add_sim(CLI::App& app, Context& context) {
   verb->add_flag("--trace", options->trace, "Print only the trace hash of the first seed (also works with --row)");
   verb->footer(
       "Example:  rift sim --seeds 1..200   |   rift sim --seeds 17 --storm 20s\n"
+      "          rift sim --with outages --nodes 64 --seeds 1..4\n"
       "          rift sim --list   |   rift sim --row leader-paused");
   add_format(*verb, context);
   verb->callback([&context, options, seeds] {

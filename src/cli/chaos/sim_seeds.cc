@@ -38,7 +38,9 @@ struct Tally {
 
 std::string replay_line(std::uint64_t seed, const SeedsOptions& options) {
   const std::string with = options.extra.empty() ? "" : " --with " + options.extra;
-  return fmt::format("rift sim --seeds {} --storm {}{}", seed, options.storm, with);
+  const std::uint32_t nodes = options_of(options, seed).nodes;
+  return fmt::format("rift sim --seeds {} --storm {}{}{}", seed, options.storm, with,
+                     nodes > 0 ? fmt::format(" --nodes {}", nodes) : "");
 }
 
 class Runner {
@@ -111,6 +113,8 @@ Result<std::string> trace_in_new_process(const SeedsOptions& options, Duration l
   std::vector<std::string> command = {options.program, "sim",         "--seeds", std::to_string(options.first_seed),
                                       "--storm",       options.storm, "--trace"};
   if (!options.extra.empty()) command.insert(command.end(), {"--with", options.extra});
+  if (const std::uint32_t nodes = options_of(options, options.first_seed).nodes; nodes > 0)
+    command.insert(command.end(), {"--nodes", std::to_string(nodes)});
   auto child = TRY(cluster::Child::start({.command = std::move(command), .stderr_path = "/dev/null"}));
   if (auto trace = child.read_line(limit)) return std::move(*trace);
   // A process closes its output a moment before it can be waited for.
@@ -160,7 +164,11 @@ Exit show(const Context& context, const Tally& tally, double wall_seconds) {
 std::string hash_text(std::uint64_t trace_hash) { return fmt::format("{:016x}", trace_hash); }
 
 chaos::storm::RunOptions options_of(const SeedsOptions& options, std::uint64_t seed) {
-  return {.seed = seed, .storm = options.storm_time, .extra = chaos::storm::find_extra(options.extra)};
+  const std::uint64_t step = (seed - options.first_seed) % (options.nodes_max - options.nodes_min + 1);
+  return {.seed = seed,
+          .storm = options.storm_time,
+          .extra = chaos::storm::find_extra(options.extra),
+          .nodes = options.nodes_min + static_cast<std::uint32_t>(step)};
 }
 
 std::string trace_of(const SeedsOptions& options) {

@@ -18,7 +18,10 @@ struct SeedsOptions {
   std::string storm;      // value of --storm, repeated in commands
   Duration storm_time{};  // the same, parsed
   std::string extra;      // extra fault or load (--with); empty: chosen by the seed
-  bool twice = false;     // run every seed twice and compare the traces
+  // The sizes of the clusters (--nodes), which the seeds take in turn. 0: small ones.
+  std::uint32_t nodes_min = 0;
+  std::uint32_t nodes_max = 0;
+  bool twice = false;  // run every seed twice and compare the traces
   std::size_t jobs = 1;
   std::string program = "/proc/self/exe";  // runs the first seed again
 };

@@ -8,6 +8,7 @@
 
 #include "admin/diagnosis.h"
 #include "admin/outsiders.h"
+#include "base/node_list.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
@@ -17,7 +18,13 @@
 namespace rift::cli {
 namespace {
 
-Exit examine_cluster(const Context& context, const Target& target) {
+struct DoctorOptions {
+  Target target;
+  bool all = false;
+};
+
+Exit examine_cluster(const Context& context, const DoctorOptions& options) {
+  const Target& target = options.target;
   std::vector<admin::Diagnosis> diagnoses;
   const auto survey = wait_for(context.format, "the nodes", [&]() -> Result<admin::Survey> {
     const auto endpoints = TRY(endpoints_of(target));
@@ -31,6 +38,8 @@ Exit examine_cluster(const Context& context, const Target& target) {
       return show_error(context.format, {Code::denied, to_string(node) + ": " + reply.error().detail});
   }
   std::ranges::move(admin::diagnose(*survey), std::back_inserter(diagnoses));
+  if (context.format == Format::text && !options.all && survey->nodes.size() > nodes_shown_max)
+    diagnoses = admin::summarize(diagnoses);
   constexpr std::array severities = {"ok", "warning", "problem"};
   auto findings = nlohmann::ordered_json::array();
   bool has_problem = false;
@@ -50,13 +59,14 @@ Exit examine_cluster(const Context& context, const Target& target) {
 }  // namespace
 
 void add_doctor(CLI::App& app, Context& context) {
-  const auto target = std::make_shared<Target>();
+  const auto options = std::make_shared<DoctorOptions>();
   CLI::App* verb =
       app.add_subcommand("doctor", "Check nodes, network, disks, clocks, certificates and replicas, and suggest fixes");
   verb->footer("Example:  rift doctor   (exits with 2 if it finds a problem)");
-  add_survey_target(*verb, *target);
+  verb->add_flag("--all", options->all, "List every finding, even for more than 16 nodes");
+  add_survey_target(*verb, options->target);
   add_format(*verb, context);
-  verb->callback([&context, target] { context.exit = examine_cluster(context, *target); });
+  verb->callback([&context, options] { context.exit = examine_cluster(context, *options); });
 }
 
 }  // namespace rift::cli

@@ -169,16 +169,10 @@ void print_json(const HintReport& report) {
 std::string hints_summary(const HintReport& report, const std::string& time_left) {
   if (report.moving > 0) return counted(report.moving, "partition") + " moving";
   if (!report.handing_over.empty()) return "former replicas are handing off their data";
-  std::uint64_t keys = 0;
-  std::size_t marks = 0;
-  for (const HintsBetween& entry : report.entries) {
-    keys += entry.pending.keys;
-    marks += entry.pending.dirty_since != WallTime() ? 1U : 0U;
-  }
-  if (report.keys_left > 0 && report.silent.empty())
-    return fmt::format("{} to deliver{}", counted(report.keys_left, "key"), time_left);
-  return fmt::format("{} key hints and {} bulk hints pending, {} requests in flight, {} nodes unreachable", keys, marks,
-                     report.under_way, report.silent.size());
+  if (!report.silent.empty()) return counted(report.silent.size(), "node is", "nodes are") + " unreachable";
+  if (report.keys_left > 0) return fmt::format("{} to deliver{}", counted(report.keys_left, "key"), time_left);
+  if (!report.entries.empty()) return "hints are pending, but none is being delivered; see rift doctor";
+  return counted(report.under_way, "request is", "requests are") + " in flight";
 }
 
 Exit hints(const Context& context, const HintsOptions& options) {
@@ -197,6 +191,7 @@ Exit hints(const Context& context, const HintsOptions& options) {
       deadline, [&] { return look(options, endpoints); }, &HintReport::is_clear, progress);
   if (!report) return show_error(context.format, report.error(), "rift status" + options.target.flag());
   context.format == Format::json ? print_json(*report) : print(*report);
+  if (waits && !report->is_clear() && context.format == Format::text) tell("gave up after {}\n", options.await);
   return waits && !report->is_clear() ? Exit::not_done : Exit::done;
 }
 

@@ -1,34 +1,27 @@
 // `rift status`: what every node reports, which nodes hold and lead what, and which failures the
 // cluster can still survive.
 #include <algorithm>
-#include <set>
 
 #include <fmt/core.h>
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "access/certificates.h"
 #include "admin/labels.h"
 #include "admin/members.h"
 #include "admin/moves.h"
-#include "base/text.h"
-#include "base/wall.h"
-#include "cli/admin/node_column.h"
+#include "base/node_list.h"
 #include "cli/commands.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/diagnose/report_parts.h"
+#include "cli/diagnose/status_text.h"
 #include "cli/diagnose/upkeep_parts.h"
 #include "cli/diagnose/why_leader.h"
 #include "cli/local/supervise.h"
 #include "client/admin.h"
-#include "health/replica_state.h"
 #include "health/tolerance.h"
-#include "kv/full_disk.h"
-#include "kv/map_age.h"
 #include "server/metrics.h"
-#include "topology/region_copies.h"
 
 namespace rift::cli {
 namespace {
@@ -120,168 +113,21 @@ json to_json(const std::string& endpoint, const Result<StatusReply>& reply) {
   return value;
 }
 
-std::string node_names(const std::vector<NodeId>& nodes) {
-  std::string text;
-  for (const NodeId node : nodes) text += (text.empty() ? "" : " ") + to_string(node);
-  return text;
-}
-
-struct NodeRow {
-  std::string name;  // "?" if unknown
-  std::string endpoint;
-  Result<StatusReply> reply;
-};
-
 // Appends the members that no endpoint has led to, and names the endpoints that did not respond.
 void add_other_members(const admin::Survey& survey, std::vector<NodeRow>& rows) {
   for (const auto& [node, member] : survey.catalog.members) {
-    const NodeRow row{.name = to_string(node), .endpoint = member.client_address, .reply = survey.nodes.at(node)};
+    const NodeRow row{.node = node, .endpoint = member.client_address, .reply = survey.nodes.at(node)};
     const auto listed = std::ranges::find_if(
-        rows, [&](const NodeRow& it) { return it.reply ? it.name == row.name : it.endpoint == row.endpoint; });
+        rows, [&](const NodeRow& it) { return it.reply ? it.node == row.node : it.endpoint == row.endpoint; });
     if (listed == rows.end()) {
       rows.push_back(row);
     } else {
-      listed->name = row.name;
+      listed->node = node;
       if (listed->reply && row.reply) listed->reply = row.reply;  // the survey is newer
     }
   }
   for (NodeRow& row : rows) {
-    if (!row.reply && row.name == "?") row.reply.error().detail += " (no member advertises this address)";
-  }
-}
-
-void print_node(const NodeRow& row) {
-  const auto& [name, endpoint, reply] = row;
-  if (!reply) {
-    write_out("{:<4} {:<18} {}   {}\n", name, endpoint, reply.error().code == Code::denied ? "DENIED" : "UNREACHABLE",
-              reply.error().detail);
-    return;
-  }
-  const NodeStatus& status = reply->status;
-  write_out("{:<4} {:<18} {:<10} cluster map version {}   reaches {}\n", name, endpoint,
-            status.ready ? "ready" : "NOT READY", status.epoch.value(), node_names(status.reachable));
-  if (!status.ready) write_out("     why   {}\n", status.not_ready_because);
-  if (status.process.exposure == Exposure::insecure)
-    write_out("     INSECURE: anyone who can connect to this node can read and delete all data\n");
-  if (const std::string warning = access::expiry_warning(status.process.certificate_end, status.process.now);
-      !warning.empty())
-    write_out("     tls   the {}certificate {}: {}\n", status.process.ca_expires_first ? "CA " : "", warning,
-              status.process.ca_expires_first ? access::change_authority_hint
-                                              : "rift certs node " + to_string(status.identity.node));
-  if (status.map_age && *status.map_age >= map_age_fresh) {
-    write_out("     map   {}: this node's list of keyspaces and members may be stale\n",
-              describe_map_age(*status.map_age));
-  }
-  if (status.clock_skew) {
-    write_out("     clock {}: this node refuses ap writes until its clock is corrected\n",
-              topology::to_string(*status.clock_skew));
-  }
-  if (status.ready && health::disk_hangs(status))
-    write_out("     disk  hangs: {}\n", health::describe_sync(*status.sync));
-  if (status.disk && status.disk->is_full()) {
-    write_out("     disk  {}; this node refuses puts: {}\n", describe_full_disk(status.identity.node, *status.disk),
-              full_disk_hint);
-  }
-}
-
-// A role such as "leader"; for several partitions "3 partitions, leads 1, 2 as fallback".
-// Empty if the node holds nothing of the keyspace.
-std::string cell_of(const admin::Survey& survey, const std::string& keyspace, NodeId node) {
-  std::size_t copies = 0;
-  std::size_t led = 0;
-  std::size_t stands_in = 0;
-  std::size_t joining = 0;
-  std::string role;
-  for (const admin::Group& group : survey.groups) {
-    const auto replica = group.replicas.find(node);
-    if (group.keyspace != keyspace || replica == group.replicas.end()) continue;
-    ++(replica->second.role == ReplicaRole::fallback  ? stands_in
-       : replica->second.role == ReplicaRole::joining ? joining
-                                                      : copies);
-    led += group.leader == node ? 1U : 0U;
-    role = role_text(replica->second.role);
-    if (group.leader == node) role = "leader";
-  }
-  if (copies + stands_in + joining < 2) return role;
-  std::string text = copies == 0 ? "" : counted(copies, "partition");
-  if (led > 0) text += fmt::format(", leads {}", led);
-  if (joining > 0) text += fmt::format("{}{} joining", text.empty() ? "" : ", ", joining);
-  if (stands_in > 0) text += fmt::format("{}{} as fallback", text.empty() ? "" : ", ", stands_in);
-  return text;
-}
-
-// One line, and one more for each thing that is out of the ordinary.
-void print_upkeep(const admin::Survey& survey, const std::string& keyspace) {
-  const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace);
-  const std::string tombstones = upkeep.tombstones == 0 ? "" : "; " + counted(upkeep.tombstones, "tombstone");
-  write_out("  {}{}{}\n", describe_comparisons(upkeep, wall_now()), tombstones,
-            upkeep.holdups.empty() ? "" : ", purge blocked: see rift tombstones");
-  if (const auto moves = admin::moves_in(survey, keyspace); !moves.empty()) write_out("  {}\n", describe(moves));
-  if (upkeep.staleness.sampled + upkeep.staleness.unchecked > 0) write_out("  {}\n", describe(upkeep.staleness));
-  if (upkeep.damaged_records > 0)
-    write_out("  {} found, see rift doctor and check the disks\n", counted(upkeep.damaged_records, "corrupt record"));
-}
-
-void print_partitions(const admin::Survey& survey, const std::string& keyspace) {
-  for (const admin::Pairing& pairing : admin::upkeep_of(survey, keyspace).pairings) {
-    const std::string last = pairing.last
-                                 ? fmt::format("{}, {} differed", admin::time_ago(pairing.last->at, wall_now()),
-                                               counted(pairing.last->keys_differed, "key"))
-                                 : "none since the node started";
-    write_out("{:<16} last anti-entropy of {} with {}: {}\n", pairing.partition, to_string(pairing.node),
-              to_string(pairing.peer), last);
-  }
-  for (const admin::Move& move : admin::moves_in(survey, keyspace))
-    write_out("{:<16} is moving {}, {} % copied\n", move.partition, route_of(move), move.filled_percent.value_or(0));
-}
-
-using ColumnWidths = std::map<std::string, std::size_t>;  // by keyspace
-
-// Divides the keyspaces among tables that fit a terminal.
-std::vector<ColumnWidths> role_tables(const admin::Survey& survey) {
-  const std::size_t cells_width_max = 100 - NodeColumn(survey.catalog).cell("", "").size();
-  std::vector<ColumnWidths> tables;
-  std::size_t used = cells_width_max;
-  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    std::size_t width = std::max<std::size_t>(name.size(), 14);
-    for (const auto& [node, member] : survey.catalog.members)
-      width = std::max(width, cell_of(survey, name, node).size());
-    if (used + 1 + width > cells_width_max) {
-      tables.emplace_back();
-      used = 0;
-    }
-    tables.back()[name] = width;
-    used += 1 + width;
-  }
-  return tables;
-}
-
-void print_roles(const admin::Survey& survey, const ColumnWidths& widths) {
-  const NodeColumn column(survey.catalog);
-  write_out("\n{}", column.cell("", "region"));
-  for (const auto& [name, width] : widths) write_out(" {:<{}}", name, width);
-  for (const auto& [node, member] : survey.catalog.members) {
-    write_out("\n{}", column.cell(member));
-    if (survey.status(node) == nullptr) {
-      write_out(" unreachable");
-      continue;
-    }
-    for (const auto& [name, width] : widths) write_out(" {:<{}}", cell_of(survey, name, node), width);
-  }
-  write_out("\n");
-}
-
-void print_table(const admin::Survey& survey) {
-  for (const ColumnWidths& widths : role_tables(survey)) print_roles(survey, widths);
-  write_out("\n");
-  for (const auto& [node, position] : survey.catch_ups)
-    write_out("{} {}\n", to_string(node), describe_state(survey, survey.groups[position], node));
-  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    write_out("{}\n", health::what_can_fail(survey, keyspace));
-    if (keyspace.mode == Mode::ap) print_upkeep(survey, name);
-    if (!keyspace.region_copies.empty())
-      write_out("  replicas per region: {}\n", topology::to_string(keyspace.region_copies));
-    if (!keyspace.leader_region.empty()) write_out("  prefers leaders in {}\n", keyspace.leader_region);
+    if (!row.reply && row.node == NodeId()) row.reply.error().detail += " (no member advertises this address)";
   }
 }
 
@@ -322,6 +168,7 @@ json to_json(const admin::Survey& survey) {
 struct StatusOptions {
   Target target;
   bool partitions = false;
+  bool all = false;
 };
 
 Exit status(const Context& context, const StatusOptions& options) {
@@ -338,8 +185,7 @@ Exit status(const Context& context, const StatusOptions& options) {
     const auto reply = AdminClient(endpoint, node_limit).status();
     reached += reply ? 1U : 0U;
     is_denied = is_denied || (!reply && reply.error().code == Code::denied);
-    rows.push_back(
-        {.name = reply ? to_string(reply->status.identity.node) : "?", .endpoint = endpoint, .reply = reply});
+    rows.push_back({.node = reply ? reply->status.identity.node : NodeId(), .endpoint = endpoint, .reply = reply});
   }
   // The state of the whole cluster, as all its members report it. With --via, the user asked only
   // for what one node reports.
@@ -347,7 +193,8 @@ Exit status(const Context& context, const StatusOptions& options) {
                                                         : Result<admin::Survey>(rift::fail(Code::not_ready, ""));
   // Scripts rely on one JSON entry for each endpoint.
   if (survey && context.format == Format::text) add_other_members(*survey, rows);
-  if (context.format == Format::text) std::ranges::for_each(rows, print_node);
+  const Detail detail = options.all || rows.size() <= nodes_shown_max ? Detail::each_node : Detail::summary;
+  if (context.format == Format::text) write_out("{}", nodes_text(rows, detail));
   if (context.format == Format::json) {
     json nodes = json::array();
     for (const NodeRow& row : rows) nodes.push_back(to_json(row.endpoint, row.reply));
@@ -359,9 +206,9 @@ Exit status(const Context& context, const StatusOptions& options) {
     }
     write_json(value);
   } else if (survey) {
-    print_table(*survey);
+    write_out("{}", keyspaces_text(*survey, detail));
     for (const auto& [name, keyspace] : survey->catalog.keyspaces) {
-      if (options.partitions && keyspace.mode == Mode::ap) print_partitions(*survey, name);
+      if (options.partitions && keyspace.mode == Mode::ap) write_out("{}", partitions_text(*survey, name));
     }
   }
   if (reached > 0) return Exit::done;
@@ -376,6 +223,7 @@ void add_status(CLI::App& app, Context& context) {
   verb->footer("Example:  rift status -o json");
   verb->add_flag("--partitions", options->partitions,
                  "Also list the last anti-entropy runs and any move in progress for each ap partition");
+  verb->add_flag("--all", options->all, "Give each node its own lines, even if there are more than 16");
   add_target(*verb, options->target);
   options->target.deadline_option->description(deadline_without_effect);
   add_format(*verb, context);

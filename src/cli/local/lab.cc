@@ -102,6 +102,9 @@ Result<void> lab(const Context& context, const LabChoice& choice) {
       std::filesystem::is_directory(choice.file, error) && chaos::experiment::find_built_ins(choice.file).empty();
   if (is_course) options.course = TRY(chaos::lab::read_course(choice.file));
   if (!is_course && !choice.file.empty()) options.file = TRY(chaos::experiment::find_experiment(choice.file));
+  if (options.file && options.file->founders() > chaos::lab::lab_nodes_max)
+    return rift::fail(Code::invalid, fmt::format("the lab shows at most {} nodes; use `rift chaos run {}`",
+                                                 chaos::lab::lab_nodes_max, choice.file));
   if (options.file && context.format == Format::text) tell("{} is the first lesson under Course.\n", choice.file);
   if (is_course && context.format == Format::text)
     tell("The folder's {} under Course.\n", counted(options.course.size(), "lesson is", "lessons are"));

@@ -42,44 +42,46 @@ void ClockWatch::note(const Sample& sample, const Now& now) {
                         .measured = now.steady};
 }
 
-std::optional<ClockWatch::Offset> ClockWatch::offset(NodeId member, const Now& now) const {
-  const auto found = peers_.find(member);
-  if (found == peers_.end() || !found->second) return std::nullopt;
-  const Known& known = *found->second;
+ClockWatch::Offset ClockWatch::offset_of(const Known& known, const Now& now) {
   const Duration drifted = (now.steady - known.measured) / limits::clock_drift_one_in;
   return Offset{.clock = known.lead - lead_of(now.wall, now.steady),
                 .uncertainty = whole(known.error + drifted) + milliseconds(1)};
 }
 
-// Takes the median of the lower limits and that of the upper limits of all offsets. If one of
-// these is beyond the drift bound, so is the true median, whatever the true offsets are. Of an
-// even number of values, the one nearer to this node's clock counts.
+std::optional<ClockWatch::Offset> ClockWatch::offset(NodeId member, const Now& now) const {
+  const auto found = peers_.find(member);
+  if (found == peers_.end() || !found->second) return std::nullopt;
+  return offset_of(*found->second, now);
+}
+
+// The median offset is beyond the drift bound if more than half of the known clocks surely are.
+// This node's own clock counts too. Of an even number of offsets, the one nearer to it is reported.
 std::optional<topology::ClockSkew> ClockWatch::compute_verdict(const Now& now) const {
   const auto bound = whole(limits::clock_drift_max);
-  std::vector<milliseconds> least{milliseconds(0)}, most{milliseconds(0)}, clocks{milliseconds(0)};
+  std::vector<milliseconds> clocks{milliseconds(0)};
+  clocks.reserve(peers_.size() + 1);
   std::vector<NodeId> slower, faster;
   for (const auto& [node, known] : peers_) {
-    const auto peer = offset(node, now);
-    if (!peer) continue;
-    clocks.push_back(peer->clock);
-    least.push_back(peer->clock - peer->uncertainty);
-    most.push_back(peer->clock + peer->uncertainty);
-    if (least.back() > bound) faster.push_back(node);
-    if (most.back() < -bound) slower.push_back(node);
+    if (!known) continue;
+    const Offset peer = offset_of(*known, now);
+    clocks.push_back(peer.clock);
+    if (peer.clock - peer.uncertainty > bound) faster.push_back(node);
+    if (peer.clock + peer.uncertainty < -bound) slower.push_back(node);
   }
   if (clocks.size() < topology::majority(static_cast<std::uint32_t>(peers_.size() + 1))) return std::nullopt;
-  const std::size_t low = (clocks.size() - 1) / 2, high = clocks.size() / 2;
-  for (auto* values : {&least, &most, &clocks}) std::sort(values->begin(), values->end());
-  if (least[low] > bound) return topology::ClockSkew{.ahead = -clocks[low], .of = std::move(faster)};
-  if (most[high] < -bound) return topology::ClockSkew{.ahead = -clocks[high], .of = std::move(slower)};
-  return std::nullopt;
+  const bool is_behind = 2 * faster.size() > clocks.size();
+  if (!is_behind && 2 * slower.size() <= clocks.size()) return std::nullopt;
+  std::sort(clocks.begin(), clocks.end());
+  if (is_behind) return topology::ClockSkew{.ahead = -clocks[(clocks.size() - 1) / 2], .of = std::move(faster)};
+  return topology::ClockSkew{.ahead = -clocks[clocks.size() / 2], .of = std::move(slower)};
 }
 
 // Having no verdict is not enough: of two clocks that differ, neither is judged wrong.
 bool ClockWatch::keeps_up_with_majority(const Now& now) const {
-  const auto agreeing = std::ranges::count_if(peers_, [&](const auto& known) {
-    const auto peer = offset(known.first, now);
-    return peer && peer->clock - peer->uncertainty <= whole(limits::clock_drift_max);
+  const auto agreeing = std::ranges::count_if(peers_, [&](const auto& entry) {
+    if (!entry.second) return false;
+    const Offset peer = offset_of(*entry.second, now);
+    return peer.clock - peer.uncertainty <= whole(limits::clock_drift_max);
   });
   return agreeing > 0 && agreeing + 1 >= topology::majority(static_cast<std::uint32_t>(peers_.size() + 1));
 }

@@ -65,6 +65,7 @@ class ClockWatch {
     Duration error{};
     Time measured{};
   };
+  static Offset offset_of(const Known& known, const Now& now);
   std::optional<topology::ClockSkew> compute_verdict(const Now& now) const;
   bool keeps_up_with_majority(const Now& now) const;
 

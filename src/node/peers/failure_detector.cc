@@ -9,7 +9,7 @@ bool FailureDetector::set_members(std::span<const NodeId> members) {
   bool changed = false;
   for (auto it = peers_.begin(); it != peers_.end();) {
     const bool stays = std::find(members.begin(), members.end(), it->first) != members.end();
-    changed = changed || (!stays && it->second.reachable);
+    if (!stays && std::erase(reachable_, it->first) > 0) changed = true;
     it = stays ? std::next(it) : peers_.erase(it);
   }
   for (const NodeId member : members) {
@@ -38,6 +38,7 @@ FailureDetector::Ticked FailureDetector::tick(Time now) {
   for (auto& [node, peer] : peers_) {
     if (peer.reachable && now - peer.heard >= options_.down_after) {
       peer.reachable = false;
+      std::erase(reachable_, node);
       result.changed = true;
     }
     peer.open[sequence_ % open_pings_max] = OpenPing{.sequence = sequence_, .sent = now};
@@ -62,6 +63,7 @@ FailureDetector::Heard FailureDetector::on_ack(const Ack& ack, Time now) {
   if (round_trip >= options_.down_after && !keeps_pace) return {};
   peer.heard = std::max(peer.heard, now);
   peer.asked = std::max(peer.asked, ack.sent);
+  if (!peer.reachable) reachable_.insert(std::ranges::upper_bound(reachable_, ack.from), ack.from);
   return Heard{.changed = !std::exchange(peer.reachable, true), .round_trip = round_trip};
 }
 
@@ -80,15 +82,6 @@ std::vector<LinkStatus> FailureDetector::links(Time now) const {
         {.peer = node, .is_heard = peer.reachable || pings, .round_trip = peer.round_trip.value_or(Duration())});
   }
   return links;
-}
-
-std::vector<NodeId> FailureDetector::reachable() const {
-  std::vector<NodeId> nodes{options_.self};
-  for (const auto& [node, peer] : peers_) {
-    if (peer.reachable) nodes.push_back(node);
-  }
-  std::sort(nodes.begin(), nodes.end());
-  return nodes;
 }
 
 Duration FailureDetector::reachable_age(Time now) const {

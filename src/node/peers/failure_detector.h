@@ -45,7 +45,7 @@ class FailureDetector {
     std::optional<Duration> round_trip;
   };
 
-  explicit FailureDetector(const Options& options) : options_(options) {}
+  explicit FailureDetector(const Options& options) : options_(options), reachable_{options.self} {}
 
   // A new peer is unreachable until it has answered once. Returns true if reachable() has changed.
   bool set_members(std::span<const NodeId> members);
@@ -56,7 +56,7 @@ class FailureDetector {
   Heard on_ack(const Ack& ack, Time now);
   void on_ping(NodeId from, Time now);  // only for links()
 
-  std::vector<NodeId> reachable() const;  // sorted, self included
+  const std::vector<NodeId>& reachable() const { return reachable_; }  // sorted, self included
   // How old the evidence for reachable() is: each peer in it has answered a ping that was sent no
   // longer ago than this.
   Duration reachable_age(Time now) const;
@@ -81,6 +81,7 @@ class FailureDetector {
 
   Options options_;
   std::map<NodeId, Peer> peers_;
+  std::vector<NodeId> reachable_;
   std::uint64_t sequence_ = 0;
   Time next_tick_{};
   std::optional<Time> last_round_;

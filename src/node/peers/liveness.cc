@@ -6,6 +6,12 @@
 #include "base/limits.h"
 
 namespace rift::node {
+namespace {
+
+// Judging the clocks visits every member. So a large cluster does it only after every few answers.
+constexpr std::size_t judgements_per_interval = 9;
+
+}  // namespace
 
 Liveness::Liveness(const StampTime::Start& start, const causal::Stamper& stamper)
     : self_(start.self),
@@ -28,14 +34,14 @@ void Liveness::set_members(const topology::Catalog& map) {
 }
 
 std::vector<NodeId> Liveness::unreached() const {
-  const std::vector<NodeId> reached = detector_.reachable();
+  const std::vector<NodeId>& reached = detector_.reachable();
   std::vector<NodeId> others;
   std::set_difference(members_.begin(), members_.end(), reached.begin(), reached.end(), std::back_inserter(others));
   return others;
 }
 
 std::set<NodeId> Liveness::worse_connected() const {
-  const std::vector<NodeId> reached = detector_.reachable();
+  const std::vector<NodeId>& reached = detector_.reachable();
   const auto is_reached = [&reached](NodeId node) { return std::binary_search(reached.begin(), reached.end(), node); };
   std::set<NodeId> worse;
   for (const auto& [peer, unreached] : unreached_by_) {
@@ -87,10 +93,12 @@ bool Liveness::on_ack(NodeId from, const wire::PingAck& ack, const Now& now) {
   const bool disk_changed =
       std::exchange(shortcomings_[from], ack.shortcomings).disk_hangs != ack.shortcomings.disk_hangs;
   const bool distance_changed = heard.round_trip && round_trips_.note(from, *heard.round_trip);
-  return judge_clocks(now) || heard.changed || room_changed || disk_changed || reach_changed || distance_changed;
+  const bool clocks_changed = ++unjudged_acks_ * judgements_per_interval >= members_.size() && judge_clocks(now);
+  return clocks_changed || heard.changed || room_changed || disk_changed || reach_changed || distance_changed;
 }
 
 bool Liveness::judge_clocks(const Now& now) {
+  unjudged_acks_ = 0;
   const bool skew_changed = clock_watch_.judge(now);
   const WallTime stamped =
       stamper_.latest().wall() - std::chrono::duration_cast<WallTime::duration>(limits::clock_drift_max);

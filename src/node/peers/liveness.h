@@ -57,6 +57,7 @@ class Liveness {
   StampTime stamp_time_;
   RoundTrips round_trips_;
   std::vector<NodeId> members_;
+  std::size_t unjudged_acks_ = 0;
   std::set<NodeId> full_;  // peers without disk space for puts
   Shortcomings own_shortcomings_;
   std::map<NodeId, Shortcomings> shortcomings_;  // by peer

@@ -64,6 +64,7 @@ StampTime::Report StampTime::tell(const Now& now) const {
 void StampTime::slow_down(Time now) {
   constexpr Duration step = topology::StampLead::loses_one_in * milliseconds(1);
   const auto lost = (now - slowed_until_) / step;  // whole milliseconds
+  if (lost == 0) return;
   slowed_until_ += lost * step;
   const auto slow = [&](Lead& time) {
     if (time > clock_) time = std::max(clock_, time - milliseconds(lost));
@@ -91,12 +92,16 @@ std::optional<StampTime::Lead> StampTime::learned_time() const {
 // How far a majority of the members has come, this node included. Nothing if too few have reported.
 std::optional<StampTime::Support> StampTime::majority_time() const {
   std::vector<Support> times{{.time = own_time_, .error = Lead::zero()}};
+  times.reserve(peers_.size() + 1);
   for (const auto& [node, peer] : peers_) {
     if (peer) times.push_back({.time = peer->time, .error = peer->error});
   }
   if (majority_ == 0 || times.size() < majority_) return std::nullopt;
-  std::sort(times.begin(), times.end(), [](const Support& a, const Support& b) { return a.time > b.time; });
-  return times[majority_ - 1];
+  const auto last_needed = times.begin() + static_cast<std::ptrdiff_t>(majority_ - 1);
+  std::nth_element(times.begin(), last_needed, times.end(), [](const Support& a, const Support& b) {
+    return a.time != b.time ? a.time > b.time : a.error < b.error;
+  });
+  return *last_needed;
 }
 
 bool StampTime::judge(const Own& own, const Now& now) {

@@ -117,9 +117,7 @@ void Router::forward(Origin origin, Request request, const topology::Keyspace& k
                                         partition.owners.size(), topology::partition_name(keyspace, partition))));
     return;
   }
-  const bool may_miss_leader = topology::has_regions(*map_.catalog()) || leader_wait_.is_active();
-  const bool may_forward_again =
-      keyspace.mode == Mode::ap || needs_any_replica(request) || (request.verb != Verb::watch && may_miss_leader);
+  const bool may_forward_again = keyspace.mode == Mode::ap || request.verb != Verb::watch;
   const RequestId id = open_request(std::move(origin), request, keyspace, may_forward_again);
   send_forward(id, target, std::move(request));
 }
@@ -164,13 +162,16 @@ bool Router::forward_to_leader(OpenRequest& open, const Response& response) {
   return true;
 }
 
-// With regions or after a lost link, a cp request gets a second try at the leader: the nearest
-// replica may be unable to read, or the leader may have changed. Call it after note_leader().
+// A cp request gets a second try at the leader: a node without a replica hears of a new leader only
+// by a refusal. With regions or after a lost link, that also holds if the first replica names none.
+// Call it after note_leader().
 bool Router::forward_again(OpenRequest& open, const Response& response) {
   if (open.forwarded_to == NodeId() || !open.copy || open.arrival.kind.mode != Mode::cp) return false;
-  const bool may_pass = response.code == Code::not_leader || response.code == Code::no_leader ||
-                        response.code == Code::not_ready || response.code == Code::wrong_node ||
-                        response.code == Code::disconnected;
+  const bool is_unable = response.code == Code::no_leader || response.code == Code::not_ready ||
+                         response.code == Code::wrong_node || response.code == Code::disconnected;
+  const bool may_have_missed =
+      topology::has_regions(*map_.catalog()) || leader_wait_.is_active() || needs_any_replica(*open.copy);
+  const bool may_pass = response.code == Code::not_leader || (is_unable && may_have_missed);
   if (!may_pass || response.outcome != Outcome::not_done || open.deadline <= loop_.now().steady) return false;
   const topology::Partition* partition = map_.catalog()->partition(open.partition);
   const NodeId target = partition != nullptr ? server_of(*partition, Mode::cp) : NodeId();

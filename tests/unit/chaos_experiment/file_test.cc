@@ -209,10 +209,10 @@ TEST(ExperimentFileError, NamesLineColumnAndTheNearestWord) {
 }
 
 TEST(ExperimentFileError, OfTheClusterAndItsLength) {
-  EXPECT_EQ(error_of("nodes = 10"), "tea.toml:1:9: 'nodes' must be a whole number from 1 to 9");
+  EXPECT_EQ(error_of("nodes = 65"), "tea.toml:1:9: 'nodes' must be a whole number from 1 to 64");
   EXPECT_THAT(error_of("seed = \"7\""), HasSubstr("from 0 to 4294967295, without quotes"));
-  EXPECT_EQ(error_of("nodes = 2.5"), "tea.toml:1:9: 'nodes' must be a whole number from 1 to 9");
-  EXPECT_THAT(error_of("nodes = 5\nspares = 5"), HasSubstr("'spares' must be a whole number from 0 to 4"));
+  EXPECT_EQ(error_of("nodes = 2.5"), "tea.toml:1:9: 'nodes' must be a whole number from 1 to 64");
+  EXPECT_THAT(error_of("nodes = 60\nspares = 5"), HasSubstr("'spares' must be a whole number from 0 to 4"));
   EXPECT_THAT(error_of("retries = 1"), HasSubstr("'retries' must be true or false"));
   EXPECT_THAT(error_of("length = \"20\""),
               HasSubstr("'20' is not a duration; use a value such as 50ms, 1.5s, 2m or 1h"));
@@ -363,7 +363,8 @@ TEST(ExperimentFile, RefusesWhatWouldBeIgnored) {
 TEST(ExperimentFile, RefusesWhatNoMachineCouldRun) {
   EXPECT_THAT(error_of("length = \"60m\"\n[[load]]\nclients = 100\nrate = 10000"),
               HasSubstr("a run can check at most 20 million"));
-  EXPECT_THAT(error_of_step("members = \"add\"\nrepeat = {times = 5, every = \"5s\"}"), HasSubstr("more than 9 nodes"));
+  EXPECT_THAT(error_of_step("members = \"add\"\nrepeat = {times = 60, every = \"5s\"}"),
+              HasSubstr("more than 64 nodes"));
 }
 
 }  // namespace

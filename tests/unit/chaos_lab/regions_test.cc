@@ -68,6 +68,7 @@ TEST(LabRegions, OnlyAWholeRegionIsCalledByItsName) {
 }
 
 TEST(LabRegions, TheirLessonsNeedTheLabsWorld) {
+  EXPECT_FALSE(default_cluster(lab_nodes_max + 1, {}));
   const auto cluster = MUST(default_cluster(world_nodes, lab_world(world_nodes)));
   fault::Geography nearer = cluster.geography;
   nearer.round_trips.begin()->second = 1ms;

@@ -32,6 +32,7 @@ TEST(Frames, ThePutsOfARoundShareOneToEachPeerWhateverTheirPartitions) {
   world.call(in("carts", kit::put("first", "raises the ceiling of the clock")));
   const std::uint64_t before = world.frames();
   std::vector<RequestId> puts;
+  puts.reserve(100);
   for (int i = 0; i < 100; ++i)
     puts.push_back(world.submit(in("carts", kit::with_level(kit::put(std::to_string(i), "v"), Level::majority))));
   world.settle();
