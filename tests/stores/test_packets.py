@@ -78,7 +78,8 @@ def test_variants_run_side_by_side_and_never_as_root(home):
     run(home, "store = './gossip'\nnodes = 1\nlength = '1s'", "--set", "round=20ms,0.1s", account={})
     for value in ("20ms", "0.1s"):
         assert f"A round every {value}." in (home / "out/comparison.md").read_text()
-        user = (home / f"out/gossip@round={value}/logs/n1.log").read_text().splitlines()[0]  # the node's output follows
+        # The node's own output follows the first line.
+        user = (home / f"out/gossip@round={value}/logs/n1.log").read_text().splitlines()[0]
         assert int(user) == (os.geteuid() or 65534)
 
 
