@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "chaos/report/words.h"
+#include "chaos/stores/installation.h"
 #include "chaos/stores/variants.h"
 #include "cluster/io_error.h"
 
@@ -38,24 +39,6 @@ wait)sh";
 std::string prepended(const char* variable, const fs::path& dir) {
   const char* rest = std::getenv(variable);
   return fmt::format("{}={}", variable, dir.string()) + (rest == nullptr ? "" : std::string(":") + rest);
-}
-
-fs::path stores_dir() {
-  std::error_code error;
-  const char* named = std::getenv("RIFT_STORES");
-  if (named != nullptr && *named != '\0') return fs::absolute(named, error);
-  return fs::read_symlink("/proc/self/exe", error).parent_path().parent_path() / "stores";
-}
-
-Result<void> unpack_recipes(const fs::path& dir) {
-  for (const auto& [name, text] : recipe_files()) {
-    std::error_code error;
-    fs::create_directories((dir / name).parent_path(), error);
-    if (!(std::ofstream(dir / name) << text).flush()) return cluster::io_error("cannot write to " + dir.string());
-    // The nodes may run as another user, whatever the umask is.
-    for (const fs::path& path : {dir, (dir / name).parent_path(), dir / name}) ::chmod(path.c_str(), 0755);
-  }
-  return {};
 }
 
 std::string last_line_of(const std::string& path) {

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "chaos/report/words.h"
+#include "chaos/stores/installation.h"
 #include "chaos/stores/network_choice.h"
 #include "chaos/stores/recipe_system.h"
 
@@ -58,18 +59,6 @@ experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOpti
 }
 
 }  // namespace
-
-Result<std::string> installed_version(const Recipe& recipe, Shell& shell) {
-  auto version = shell.first_line(recipe.version);
-  if (version) return version;
-  if (version.error().code == Code::timeout)
-    return rift::fail(Code::timeout, "the recipe's 'version' command did not finish");
-  return rift::fail(
-      Code::unsupported,
-      fmt::format("{} is not installed ({}){}{}{}", report::printable(recipe.title), version.error().detail,
-                  recipe.install.empty() ? "" : "; ", report::printable(recipe.install),
-                  recipe.dir.empty() ? ", or set RIFT_STORES to the directory build/stores that has it" : ""));
-}
 
 Result<experiment::Outcome> run_on_store(const StoreRun& run, const experiment::RunOptions& options) {
   const Recipe& recipe = *run.plan.recipe;

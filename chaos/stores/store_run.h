@@ -8,9 +8,6 @@
 
 namespace rift::chaos::stores {
 
-// The error says why the store cannot run here, and how to install it.
-Result<std::string> installed_version(const Recipe& recipe, Shell& shell);
-
 struct StoreRun {
   const Plan& plan;  // must have a recipe
   Shell& shell;

@@ -13,9 +13,9 @@
 #include "chaos/live/namespaces.h"
 #include "chaos/live/process_system.h"
 #include "chaos/run/sim_system.h"
+#include "chaos/stores/installation.h"
 #include "chaos/stores/network_choice.h"
 #include "chaos/stores/recipe_system.h"
-#include "chaos/stores/store_run.h"
 #include "cli/local/scratch.h"
 
 namespace rift::cli {
