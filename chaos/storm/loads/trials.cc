@@ -112,21 +112,25 @@ void Trials::slow_syncs(const std::string& keyspace, std::vector<std::string>& f
   for (const NodeId id : cluster_.ids()) cluster_.node(id).disk().stall(Duration(0));
 }
 
-std::size_t Trials::largest_dedup_row(PartitionId partition) {
+std::map<ClientId, std::size_t> Trials::dedup_row_sizes(PartitionId partition) {
   constexpr std::size_t all = std::numeric_limits<std::size_t>::max();
-  std::size_t largest = 0;
+  std::map<ClientId, std::size_t> sizes;
   for (auto& [id, node] : cluster_.nodes()) {
     for (const env::KeyValue& row :
          MUST(node->disk().scan(env::Table::state_cp, wire::partition_range(partition), all, all))) {
-      if (wire::parse_cp_dedup_key(row.key)) largest = std::max(largest, row.value.size());
+      if (const auto client = wire::parse_cp_dedup_key(row.key))
+        sizes[*client] = std::max(sizes[*client], row.value.size());
     }
   }
-  return largest;
+  return sizes;
 }
 
 void Trials::forgotten_outcome(const std::string& keyspace, std::vector<std::string>& failures) {
   const auto leader = cluster_.leader_of(keyspace);
   if (!leader) return;  // another judge reports that
+  const PartitionId partition = topology::place(*cluster_.keyspace(keyspace), "{restless}1").id;
+  // The rows of other clients may be larger, because they keep what transactions have read.
+  const auto others = dedup_row_sizes(partition);
   sim::SimClient& client = client_of(*leader);
   const auto open = std::make_shared<std::size_t>(0);
   int sent = 0;
@@ -158,7 +162,11 @@ void Trials::forgotten_outcome(const std::string& keyspace, std::vector<std::str
     if (!cluster_.wait([&] { return *open < writes_at_once / 2; }, 2 * trial_patience)) break;
   }
   cluster_.wait(are_answered, 2 * trial_patience);
-  const std::size_t bytes = largest_dedup_row(topology::place(*cluster_.keyspace(keyspace), "{restless}1").id);
+  std::size_t bytes = 0;
+  for (const auto& [id, size] : dedup_row_sizes(partition)) {
+    if (!others.contains(id)) bytes = std::max(bytes, size);
+  }
+  if (bytes == 0) failures.push_back(keyspace + ": the test did not find the deduplication record of its client");
   if (bytes <= dedup_row_bytes_max) return;
   failures.push_back(
       fmt::format("{}: after one UNKNOWN write and {} others, the deduplication record of one client has {} bytes; "
