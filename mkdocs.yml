@@ -63,6 +63,7 @@ nav:
   - Fault injection:
       - The lab: reference/lab.md
       - Experiments: reference/experiments.md
+      - Services: reference/services.md
       - Sweep, explore and shrink: reference/search.md
       - Packets and proxies: reference/networks.md
       - Verdicts: reference/verdicts.md

@@ -74,10 +74,15 @@ bool ProcessTree::wait(Duration limit) {
 }
 
 // A process may fork between the scan and its signal, so this repeats until it finds no new one.
-std::vector<pid_t> ProcessTree::stop() const {
+std::vector<pid_t> ProcessTree::stop(const std::vector<ProcessTree*>& trees) {
   std::vector<pid_t> stopped;
   for (int round = 0; round < stop_rounds_max; ++round) {
-    std::vector<pid_t> all = ProcessTable::read().descendants(keeper_);
+    const ProcessTable table = ProcessTable::read();
+    std::vector<pid_t> all;
+    for (ProcessTree* tree : trees) {
+      if (tree->wait(Duration::zero())) continue;  // its keeper's number may be another's by now
+      for (const pid_t pid : table.descendants(tree->keeper_)) all.push_back(pid);
+    }
     if (all == stopped) break;
     for (const pid_t pid : all) send_signal(pid, SIGSTOP);
     stopped = std::move(all);
@@ -88,7 +93,7 @@ std::vector<pid_t> ProcessTree::stop() const {
 // The tree stops first, so that no process reacts to the end of another before its own signal.
 void ProcessTree::signal(int number) {
   if (wait(Duration::zero())) return;
-  const std::vector<pid_t> pids = number == SIGCONT ? ProcessTable::read().descendants(keeper_) : stop();
+  const std::vector<pid_t> pids = number == SIGCONT ? ProcessTable::read().descendants(keeper_) : stop({this});
   if (number == SIGSTOP) return;
   // Children first: when a parent dies, the kernel resumes the stopped groups that it orphans.
   for (auto pid = pids.rbegin(); pid != pids.rend(); ++pid) send_signal(*pid, number);

@@ -36,11 +36,12 @@ class ProcessTree {
   // Any signal but SIGSTOP also resumes a stopped tree.
   void signal(int number);
   void kill();  // returns when all processes have ended
+  // Sends SIGSTOP to the processes of all these trees at one instant, and returns them.
+  static std::vector<pid_t> stop(const std::vector<ProcessTree*>& trees);
 
  private:
   ProcessTree(pid_t keeper, Descriptor socket) : keeper_(keeper), socket_(std::move(socket)) {}
   void receive();
-  std::vector<pid_t> stop() const;
 
   pid_t keeper_;
   Descriptor socket_;  // to the keeper; closed once that is reaped

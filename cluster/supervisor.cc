@@ -265,6 +265,15 @@ class Supervisor::Impl {
     return {};
   }
 
+  Result<void> kill_together(const std::vector<NodeId>& nodes) {
+    // If a node cannot be signalled, its kill reports that.
+    for (const NodeId id : nodes) (void)signal(id, SIGSTOP);
+    Result<void> result;
+    for (const NodeId id : nodes) {
+      if (auto killed = kill(id); result) result = std::move(killed);
+    }
+    return result;
+  }
   Result<void> pause(NodeId id) {
     TRY(signal(id, SIGSTOP));
     Node& node = nodes_.at(id);
@@ -441,6 +450,9 @@ Result<void> Supervisor::start_all() {
 }
 Result<void> Supervisor::kill(NodeId node) {
   return impl_->ask([&] { return impl_->kill(node); });
+}
+Result<void> Supervisor::kill_together(const std::vector<NodeId>& nodes) {
+  return impl_->ask([&] { return impl_->kill_together(nodes); });
 }
 Result<void> Supervisor::stop(NodeId node) {
   return impl_->ask([&] { return impl_->stop(node); });

@@ -23,7 +23,9 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,
                  "only {} keys were contended across the sides; the check needs {}", measured.contended_keys,
                  demands.contended_keys_min);
-  judgement.need(evidence.final_state && measured.has_digests, "the final state of the replicas could not be read");
+  const bool has_only_reads = !evidence.has_levels && evidence.owners == 0;  // as its recipe asks
+  judgement.need(evidence.final_state && (measured.has_digests || has_only_reads),
+                 "the final state of the replicas could not be read");
   judgement.need(evidence.mode == Mode::cp || evidence.ledger, "some lost-write logs could not be read at the end");
   judgement.add(Verdict::error, !evidence.trouble.empty(), "{}", evidence.trouble);
 }

@@ -1,5 +1,6 @@
-// Application: the user's side of a run. It runs `setup` and `check` on the system, notes how the
-// programs exit, and gives the verdict on them. Only the driver (run.cc) uses it.
+// Application: the user's side of a run. It starts and stops the services, runs `setup` and
+// `check`, notes how the programs exit, and gives the verdict on them. Only the driver (run.cc)
+// uses it.
 #pragma once
 
 #include "chaos/experiment/fault_schedule.h"
@@ -18,14 +19,18 @@ class Application {
 
   Result<void> set_up();
   void note_exits(Time now);
-  // Runs the check, unless `trouble` has interrupted the run. Nothing if there is no check, and the
-  // programs have left a history and not failed.
+  // Runs the check, unless `trouble` has interrupted the run. Nothing if there is neither a check
+  // nor a service, and the programs have left a history and not failed.
   std::optional<check::ApplicationVerdict> judge(const FaultSchedule& schedule, const std::string& trouble);
 
  private:
   std::string why_no_hooks() const;
+  Services* services() const { return experiment_.services.empty() ? nullptr : system_.services(); }
+  Result<void> await_services();
+  Result<void> stop_services();
   Result<CommandExit> run_hook(CommandRole role);
   check::ApplicationVerdict run_check(const FaultSchedule& schedule);
+  check::ApplicationVerdict judge_commands(const FaultSchedule& schedule, const std::string& trouble);
   std::vector<std::string> missing_evidence(const FaultSchedule& schedule);
 
   const Experiment& experiment_;

@@ -60,12 +60,29 @@ std::vector<const topology::KeyspaceSpec*> Experiment::keyspaces_of(const LoadPl
 }
 
 bool Experiment::has_commands() const {
-  return !hooks.setup.empty() || !hooks.check.empty() ||
+  return !hooks.setup.empty() || !hooks.check.empty() || !services.empty() ||
          std::ranges::any_of(loads, [](const LoadPlan& load) { return !load.command.empty(); });
 }
 
+std::vector<ServicePlan::Instance> Experiment::instances() const {
+  std::vector<ServicePlan::Instance> all;
+  for (const ServicePlan& service : services) all.insert(all.end(), service.instances.begin(), service.instances.end());
+  return all;
+}
+
+std::vector<fault::Region> Experiment::service_names() const {
+  std::vector<fault::Region> names;
+  for (const ServicePlan& service : services) {
+    names.push_back({.name = service.name, .nodes = {}});
+    for (const ServicePlan::Instance& one : service.instances) names.back().nodes.push_back(one.id);
+  }
+  for (const ServicePlan::Instance& one : instances()) names.push_back({.name = one.name, .nodes = {one.id}});
+  return names;
+}
+
 bool Experiment::has_unrecorded_writes() const {
-  return std::ranges::any_of(loads, &LoadPlan::on_stores) || (protocol == Protocol::recipe && !hooks.setup.empty());
+  return !services.empty() || std::ranges::any_of(loads, &LoadPlan::on_stores) ||
+         (protocol == Protocol::recipe && !hooks.setup.empty());
 }
 
 std::uint32_t Experiment::joining() const {

@@ -114,6 +114,22 @@ struct Hooks {
   Duration limit = std::chrono::seconds(60);  // of each
 };
 
+// A server of the user's, such as a web application or its cache. It runs during the whole
+// experiment, and faults can name it.
+struct ServicePlan {
+  struct Instance {
+    NodeId id;         // see fault::is_instance()
+    NodeId home;       // it is on this node's side of every fault
+    std::string name;  // "shop(n2)"
+  };
+  std::string name;
+  std::string command;
+  std::string ready;  // a command that exits with 0 once an instance can work
+  Duration start_limit = std::chrono::seconds(60);
+  Duration stop_limit = std::chrono::seconds(30);  // from SIGTERM to SIGKILL
+  std::vector<Instance> instances;
+};
+
 // Values for the parameters of recipes, by name. Each combination of them is a variant.
 using Settings = std::map<std::string, std::vector<std::string>>;
 
@@ -134,6 +150,7 @@ struct Experiment {
   Settings settings;
   std::optional<check::NetworkKind> network;  // nothing: the store's default
   Hooks hooks;
+  std::vector<ServicePlan> services;  // in the order in which they start
   // Names the entry of `keyspaces` with mode = "redis", which chaos/stores runs; empty: none.
   std::string redis_keyspace;
   // Simulator: the wall clocks differ by at most this, in either direction.
@@ -153,7 +170,10 @@ struct Experiment {
   std::vector<const topology::KeyspaceSpec*> keyspaces_of(const LoadPlan& load) const;
   const topology::KeyspaceSpec* find(const std::string& keyspace) const;
   bool has_traffic() const { return !traffic.empty() || !requests.empty(); }
-  bool has_commands() const;  // programs or hooks
+  bool has_commands() const;                             // programs, hooks or services
+  std::vector<ServicePlan::Instance> instances() const;  // of all services
+  // The instances that each name in a step stands for: "shop", "shop(n2)".
+  std::vector<fault::Region> service_names() const;
   // Whether the user's commands may write what no history shows.
   bool has_unrecorded_writes() const;
   std::uint32_t founders() const { return nodes + spares; }

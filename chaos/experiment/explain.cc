@@ -26,6 +26,8 @@ std::string tell(const fault::Selector& selector) {
       return to_string(selector.node);
     case fault::Role::region:
       return "the region " + selector.region.name;
+    case fault::Role::service:
+      return "the service " + selector.region.name;
     case fault::Role::clients:
       return "the clients";
     case fault::Role::leader:
@@ -244,6 +246,10 @@ std::string explain(const Experiment& experiment) {
   text += tell_geography(experiment);
   if (experiment.protocol == Protocol::redis) text += labelled("protocol   ", "all clients use the Redis protocol");
   if (experiment.network) text += labelled("network    ", std::string(to_string(*experiment.network)));
+  for (const ServicePlan& service : experiment.services) {
+    text += labelled("service    ", fmt::format("{}, {}: {}", service.name,
+                                                counted(service.instances.size(), "instance"), service.command));
+  }
   if (!experiment.hooks.setup.empty()) text += labelled("setup      ", experiment.hooks.setup);
   if (!experiment.hooks.check.empty()) text += labelled("check      ", experiment.hooks.check);
   for (const LoadPlan& load : experiment.loads) text += labelled("clients    ", tell(load, experiment));

@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "base/overloaded.h"
-#include "chaos/experiment/faults_of.h"
 #include "chaos/fault/sides.h"
 
 namespace rift::chaos::experiment {
@@ -98,10 +97,12 @@ fault::Facts FaultSchedule::facts(Action action) {
   return facts;
 }
 
-Result<std::vector<fault::Fault>> FaultSchedule::resolve(const Step& step) {
-  auto faults = TRY(faults_of(step, facts(step.action), rng_));
-  if (step.action == Action::members && step.move == fault::MemberMove::add)
-    std::get<fault::ChangeMembers>(faults.front()).node = NodeId(experiment_.founders() + ++joined_);
+Result<std::vector<Injection>> FaultSchedule::resolve(const Step& step) {
+  auto faults = TRY(injections_of(step, experiment_, facts(step.action), rng_));
+  if (step.action == Action::members && step.move == fault::MemberMove::add) {
+    std::get<fault::ChangeMembers>(faults.front().shown).node = NodeId(experiment_.founders() + ++joined_);
+    faults.front().applied = faults.front().shown;
+  }
   return faults;
 }
 
@@ -121,9 +122,11 @@ void FaultSchedule::begin(std::size_t number) {
     }
   }
   if (!faults) return note_trouble(faults.error());
-  for (fault::Fault& fault : *faults) {
+  for (auto& [applied, fault] : *faults) {
     const FaultId id = next_id_++;
-    if (const auto begun = system_.begin(id, fault); !begun) return note_trouble(begun.error());
+    const bool is_on_instances = std::ranges::any_of(fault::nodes_of(applied), fault::is_instance);
+    const auto begun = is_on_instances ? system_.services()->begin(id, applied) : system_.begin(id, applied);
+    if (!begun) return note_trouble(begun.error());
     InjectedFault& injected =
         injected_.emplace_back(InjectedFault{.text = fault::describe(fault), .fault = fault, .begin = system_.now()});
     injected.step = number;
@@ -133,7 +136,8 @@ void FaultSchedule::begin(std::size_t number) {
     if (const auto* cut = std::get_if<fault::Cut>(&fault)) record.groups = cut->groups;
     if (const fault::Nodes nodes = fault::nodes_of(fault); nodes.size() == 1) record.node = nodes.front();
     recorder_.fault(std::move(record));
-    active_[number].emplace(id, Active{.injected = injected_.size() - 1, .fault = std::move(fault)});
+    active_[number].emplace(
+        id, Active{.injected = injected_.size() - 1, .fault = std::move(fault), .is_on_instances = is_on_instances});
   }
   note_phase();
   events_.insert({.at = std::max(Time(experiment_.end_of(step)), now), .is_end = true, .step = number});
@@ -270,7 +274,7 @@ void FaultSchedule::move_to_majority(NodeId node) {
       std::erase_if(changed.groups, [](const fault::Nodes& group) { return group.empty(); });
       // The new cut begins before the old one ends, so that nothing passes in between.
       const FaultId next = next_id_++;
-      const auto begun = system_.begin(next, changed);
+      const auto begun = system_.begin(next, with_instances(changed, experiment_));
       const auto ended = system_.end(id);
       if (!begun || !ended) return note_trouble(begun ? ended.error() : begun.error());
       moved.emplace_back(next, Active{.injected = active.injected, .fault = changed});
@@ -281,13 +285,29 @@ void FaultSchedule::move_to_majority(NodeId node) {
   }
 }
 
+// Reports know only the links of nodes, so those of instances become one figure.
+Result<Effect> FaultSchedule::undo(FaultId id, const Active& active) {
+  if (active.is_on_instances) return Effect{.proofs = {{"instances affected", system_.services()->end(id)}}};
+  Effect effect = TRY(system_.end(id));
+  check::FaultProof blocked{.what = "links of services that blocked traffic"};
+  std::erase_if(effect.links, [&blocked](const check::LinkProof& link) {
+    const bool is_of_service = fault::is_instance(link.from) || fault::is_instance(link.to);
+    if (is_of_service && link.proof() > 0) ++blocked.count;
+    return is_of_service;
+  });
+  if (blocked.count > 0 ||
+      (effect.links.empty() && effect.proofs.empty() && std::holds_alternative<fault::OfServices>(active.fault)))
+    effect.proofs.push_back(blocked);
+  return effect;
+}
+
 void FaultSchedule::end(std::size_t number) {
   const Time before = system_.now();
   auto faults = active_.extract(number);
   if (faults.empty()) return;
   note_phase();  // first, because a node may answer as soon as the fault has ended
   for (const auto& [id, active] : faults.mapped()) {
-    auto effect = system_.end(id);
+    auto effect = undo(id, active);
     if (!effect) note_trouble(effect.error());
     InjectedFault& injected = injected_[active.injected];
     injected.end = before;
@@ -413,6 +433,12 @@ void FaultSchedule::add_to(check::RowFacts& facts, const topology::KeyspaceSpec&
     for (const check::FaultProof& proof : injected.effect.proofs) proofs[proof.what] += proof.count;
   }
   for (const auto& [what, count] : proofs) facts.proofs.push_back({.what = what, .count = count});
+  for (const InjectedFault& injected : injected_) {
+    const auto is_unproven = [&proofs](const check::FaultProof& proof) { return proofs.at(proof.what) == 0; };
+    if (std::ranges::none_of(injected.effect.proofs, is_unproven)) continue;
+    const std::string note = "this step had no effect: " + steps_[injected.step].text;
+    if (std::ranges::count(facts.notes, note) == 0) facts.notes.push_back(note);
+  }
 }
 
 }  // namespace rift::chaos::experiment

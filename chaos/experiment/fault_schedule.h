@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/experiment/injection.h"
 #include "chaos/experiment/run.h"
 #include "chaos/load/recorder.h"
 
@@ -44,8 +45,9 @@ class FaultSchedule {
     friend auto operator<=>(const Event&, const Event&) = default;
   };
   struct Active {
-    std::size_t injected;  // index in struck_
-    fault::Fault fault;
+    std::size_t injected;          // index in struck_
+    fault::Fault fault;            // as shown
+    bool is_on_instances = false;  // the services carry it out, not the system
   };
   // What the faults did to the nodes, from a begin or an end of one of them until the next.
   struct Phase {
@@ -57,7 +59,8 @@ class FaultSchedule {
 
   void begin(std::size_t number);
   void end(std::size_t number);
-  Result<std::vector<fault::Fault>> resolve(const Step& step);
+  Result<std::vector<Injection>> resolve(const Step& step);
+  Result<Effect> undo(FaultId id, const Active& active);
   fault::Facts facts(Action action);
   std::optional<NodeId> leader(const std::string& keyspace);
   const Observation::Group* group_of(const std::string& keyspace) const;

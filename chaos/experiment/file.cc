@@ -175,6 +175,8 @@ Result<void> read_load(Table& table, Experiment& experiment) {
   TRY(table.text("command", plan.command));
   TRY(table.flag("on_stores", plan.on_stores));
   if (plan.on_stores && plan.command.empty()) return table.wrong("'on_stores' needs a 'command'");
+  // Nothing records what services write, so a recording of the program alone would mislead.
+  plan.on_stores |= !plan.command.empty() && !experiment.services.empty();
   plan.has_workload = table.has("workload") || plan.command.empty();
   TRY(table.word("workload", plan.workload, load::parse_workload, names));
   TRY(table.text("keyspace", plan.keyspace));
@@ -329,6 +331,11 @@ std::uint32_t joining_nodes(Table& table) {
 Result<void> check_whole(Table& table, const Experiment& experiment) {
   if (!experiment.redis_keyspace.empty() && experiment.stores.empty() && !experiment.hooks.check.empty())
     return table.wrong(R"(a 'check' judges one store at a time; set store = "rift,redis")");
+  if (!experiment.services.empty() && experiment.hooks.check.empty() &&
+      std::ranges::none_of(experiment.loads, &LoadPlan::on_stores))
+    return table.wrong("nothing would judge the services; add a 'check', or a [[load]] whose command prints a history");
+  if (!experiment.redis_keyspace.empty() && experiment.stores.empty() && !experiment.services.empty())
+    return table.wrong(R"(services use one store at a time; set store = "rift,redis")");
   if (!experiment.steps.empty() && experiment.fault_ends() + std::chrono::seconds(1) > experiment.length)
     return table.wrong("the run must continue for at least 1s after the last fault: raise 'length'");
   for (const Step& step : experiment.steps) {
@@ -362,9 +369,11 @@ Result<void> read_all(Table& table, Experiment& experiment) {
   TRY(for_each_table(table, "keyspace",
                      [&](Table& part) { return read_keyspace(part, experiment.nodes, experiment); }));
   add_defaults(experiment);
+  TRY(for_each_table(table, "service", [&](Table& part) { return read_service(part, experiment); }));
   TRY(for_each_table(table, "load", [&](Table& part) { return read_load(part, experiment); }));
   TRY(read_traffic(table, experiment));
-  if (experiment.loads.empty() && !experiment.has_traffic()) add_default_loads(experiment);
+  if (experiment.loads.empty() && !experiment.has_traffic() && experiment.services.empty())
+    add_default_loads(experiment);
   TRY(check_merges_are_used(table, experiment));
   const std::uint32_t all_nodes = experiment.founders() + joining_nodes(table);
   TRY(for_each_table(table, "step", [&](Table& part) { return read_step(part, all_nodes, experiment); }));

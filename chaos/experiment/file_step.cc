@@ -183,6 +183,21 @@ std::string why_not_there(const Step& step, std::uint32_t nodes, const Experimen
   return {};
 }
 
+// Reports tell the faults of nodes apart from those of services, so one step has only one kind of
+// link.
+std::string why_not_on_services(const Step& step) {
+  if (!step.where.names(Role::service)) return {};
+  if (step.action == Action::kill || step.action == Action::pause || step.action == Action::restart) return {};
+  if (!is_on_links(step.action)) return "a service can be killed, paused or restarted, or have a network fault";
+  const auto has_nodes = [](const auto& group) {
+    return std::ranges::count(group, Role::service, &fault::Selector::role) < std::ssize(group);
+  };
+  const auto& groups = step.where.groups;
+  if (std::ranges::count_if(groups, has_nodes) <= (groups.size() > 1 ? 1 : 0)) return {};
+  return "a step that names a service affects only the links of services; give the links between nodes a step of "
+         "their own";
+}
+
 Result<void> read_repeat(Table& table, std::uint32_t& times, Duration& every) {
   const Node* node = table.find("repeat");
   if (node == nullptr) return {};
@@ -209,11 +224,12 @@ Result<void> read_step(Table& table, std::uint32_t nodes, Experiment& experiment
   if (const std::string_view missing = missing_detail(step); !missing.empty()) return table.wrong(std::string(missing));
   if (step.action == Action::disk) TRY(read_disk(table, step));
   if (step.action == Action::members) target.text = TRY(read_members(table, target.text, step));
-  const auto parsed = fault::parse_where(target.text, experiment.geography);
+  const auto parsed = fault::parse_where(target.text, experiment.geography, experiment.service_names());
   if (!parsed) return table.wrong(*target.node, parsed.error().detail);
   step.where = *parsed;
-  if (const std::string why = why_not_there(step, nodes, experiment); !why.empty())
-    return table.wrong(*target.node, why);
+  for (const std::string& why : {why_not_on_services(step), why_not_there(step, nodes, experiment)}) {
+    if (!why.empty()) return table.wrong(*target.node, why);
+  }
 
   std::uint32_t times = 1;
   Duration every{};

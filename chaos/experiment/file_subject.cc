@@ -19,15 +19,15 @@ Result<void> read_stores(Table& table, std::vector<std::string>& stores) {
   return {};
 }
 
+}  // namespace
+
 // A shell takes an empty command for a success.
-Result<void> read_hook(Table& table, const std::string& key, std::string& command) {
+Result<void> read_command(Table& table, const std::string& key, std::string& command) {
   TRY(table.text(key, command));
   const bool is_blank = command.find_first_not_of(" \t\r\n") == std::string::npos;
   if (!table.has(key) || (!is_blank && command.find('\0') == std::string::npos)) return {};
   return table.wrong(*table.find(key), fmt::format("'{0}' must be a command, such as \"python3 {0}.py\"", key));
 }
-
-}  // namespace
 
 Result<void> read_subject(Table& table, Experiment& experiment) {
   TRY(read_stores(table, experiment.stores));
@@ -37,8 +37,8 @@ Result<void> read_subject(Table& table, Experiment& experiment) {
     for (const std::string_view value : split_list(list, ',')) experiment.settings[name].emplace_back(value);
   }
   TRY(table.word("network", experiment.network, parse_network, {"packets", "proxies"}));
-  TRY(read_hook(table, "setup", experiment.hooks.setup));
-  TRY(read_hook(table, "check", experiment.hooks.check));
+  TRY(read_command(table, "setup", experiment.hooks.setup));
+  TRY(read_command(table, "check", experiment.hooks.check));
   TRY(table.duration("command_limit", experiment.hooks.limit));
   if (experiment.hooks.limit <= Duration::zero()) return table.wrong("'command_limit' must be greater than 0");
   return {};

@@ -40,6 +40,7 @@ class Driver {
 
   Result<Outcome> run() {
     TRY(check_not_stopped());
+    announce_skipped_steps();
     TRY(system_.start(experiment_, [this](Time at, const Observation& seen) { observe(at, seen); }));
     TRY(check_not_stopped());
     TRY(application_.set_up());
@@ -53,7 +54,8 @@ class Driver {
     }
     if (const auto carried = carry_out(); !carried) {
       TRY(check_not_stopped());
-      TRY(system_.check_programs());
+      // Another store's client may have failed, and what it recorded until then still counts.
+      if (experiment_.protocol != Protocol::recipe) TRY(system_.check_programs());
       note_trouble(carried.error().detail);
     }
     note_trouble(schedule_->trouble());
@@ -68,6 +70,14 @@ class Driver {
   Result<void> check_not_stopped() const {
     if (options_.is_stopped && options_.is_stopped()) return rift::fail(Code::refused, "the run was stopped");
     return {};
+  }
+
+  void announce_skipped_steps() const {
+    std::set<std::string> told;  // a step may repeat
+    for (const Step& step : experiment_.steps) {
+      const std::string why = system_.why_not(step);
+      if (!why.empty() && options_.will_skip && told.insert(step.text).second) options_.will_skip(step, why);
+    }
   }
 
   // For the waits before and after the load.
@@ -161,7 +171,7 @@ class Driver {
       report_progress(schedule_->phase());
       if (options_.interact) options_.interact(controls());
       // Counts from the last operation, not from the plan: this process may have stood still.
-      if (!is_due_later() && now() > last_attempt + timeout_ + answers_limit)
+      if (!is_due_later() && open_count() > 0 && now() > last_attempt + timeout_ + answers_limit)
         return rift::fail(Code::timeout, fmt::format("{} operations never got a response", open_count()));
       const Time wake = next_wake();
       system_.run_until(wake);
@@ -423,6 +433,7 @@ class Driver {
     outcome.leaders = leader_log_.leaders();
     outcome.claims = leader_log_.claims();
     outcome.moments = std::move(moments_);
+    outcome.lanes = system_.lanes();
     outcome.history = recorder_.take();
     return outcome;
   }

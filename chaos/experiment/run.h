@@ -38,6 +38,8 @@ struct RunOptions {
   // Receives each line of the history as soon as it is known.
   history::HistoryWriter::Sink history = nullptr;
   std::function<void(const Progress&)> progress = nullptr;  // called a few times a second
+  // Called before the nodes start, for each step that the system cannot carry out.
+  std::function<void(const Step&, const std::string& why)> will_skip = nullptr;
   // Checked a few times a second until the load has ended. If it returns true, the run ends without
   // a verdict.
   std::function<bool()> is_stopped = nullptr;
@@ -87,6 +89,7 @@ struct Outcome {
   std::vector<Leader> leaders;
   std::vector<LeaderClaim> claims;  // ordered by their start
   std::vector<Moment> moments;
+  std::vector<Lane> lanes;
   history::History history;
   std::string why_inconclusive;  // as in check::Evidence
 };

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "chaos/experiment/experiment.h"
+#include "chaos/experiment/services.h"
 #include "chaos/fault/active_faults.h"
 #include "chaos/load/store.h"
 #include "history/history.h"
@@ -118,6 +119,8 @@ class System {
   virtual Result<void> start_hook(CommandRole /*role*/) { return {}; }
   // The commands that have ended since the last call.
   virtual std::vector<CommandExit> take_exits() { return {}; }
+  virtual Services* services() { return nullptr; }  // null if the system cannot run any
+  virtual std::vector<Lane> lanes() { return {}; }  // of the services, and of programs under test
   // Waits until the nodes serve again after the faults. The error says which does not.
   virtual Result<void> await_recovery() { return {}; }
 

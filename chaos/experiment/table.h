@@ -125,6 +125,10 @@ Result<void> read_cluster(Table& table, Experiment& experiment);
 Result<void> check_level(Table& table, const topology::KeyspaceSpec& spec, Level level);
 // Defined in file_subject.cc. `table` is the whole file.
 Result<void> read_subject(Table& table, Experiment& experiment);
+// Defined in file_subject.cc. A blank command is an error.
+Result<void> read_command(Table& table, const std::string& key, std::string& command);
+// Defined in file_service.cc. Needs the cluster and the services before this one.
+Result<void> read_service(Table& table, Experiment& experiment);
 // Defined in file_traffic.cc. `table` is the whole file.
 Result<void> read_traffic(Table& table, Experiment& experiment);
 // Defined in file_step.cc. Adds one step, or each repetition of it. `nodes` is how many there will

@@ -51,14 +51,15 @@ Links links_between(const Nodes& from, const Nodes& to) {
 }
 
 std::string_view name_of(const Fault& fault) {
-  return std::visit(overloaded{[](const Cut&) { return "cut"; }, [](const Delay&) { return "delay"; },
-                               [](const Loss&) { return "loss"; }, [](const Limit&) { return "limit"; },
-                               [](const Garble&) { return "garble"; }, [](const Reset&) { return "reset"; },
-                               [](const Kill&) { return "kill"; }, [](const PowerLoss&) { return "power_loss"; },
-                               [](const Pause&) { return "pause"; }, [](const Restart&) { return "restart"; },
-                               [](const StepClock&) { return "clock"; }, [](const Disk&) { return "disk"; },
-                               [](const ChangeMembers&) { return "members"; }},
-                    fault);
+  return std::visit(
+      overloaded{[](const Cut&) { return "cut"; }, [](const Delay&) { return "delay"; },
+                 [](const Loss&) { return "loss"; }, [](const Limit&) { return "limit"; },
+                 [](const Garble&) { return "garble"; }, [](const Reset&) { return "reset"; },
+                 [](const Kill&) { return "kill"; }, [](const PowerLoss&) { return "power_loss"; },
+                 [](const Pause&) { return "pause"; }, [](const Restart&) { return "restart"; },
+                 [](const StepClock&) { return "clock"; }, [](const Disk&) { return "disk"; },
+                 [](const ChangeMembers&) { return "members"; }, [](const OfServices&) { return "service_fault"; }},
+      fault);
 }
 
 std::string describe(const Links& links) {
@@ -101,7 +102,8 @@ std::string describe(const Fault& fault) {
                  [](const ChangeMembers& f) {
                    if (f.move == MemberMove::shrink) return std::string("shrink");
                    return fmt::format("{} {}", to_string(f.move), to_string(f.node));
-                 }},
+                 },
+                 [](const OfServices& f) { return f.text; }},
       fault);
 }
 

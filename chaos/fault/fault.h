@@ -18,6 +18,11 @@ namespace rift::chaos::fault {
 
 using Nodes = std::vector<NodeId>;
 
+// An instance of a user's service is an end of links, like a node. Its id is above those of nodes.
+constexpr std::uint32_t first_instance = 1001;
+constexpr std::uint32_t instances_max = 32;
+inline bool is_instance(NodeId id) { return id.value() >= first_instance; }
+
 // A directed link: everything that `from` sends to `to`. NodeId() stands for the clients.
 struct Link {
   NodeId from;
@@ -102,8 +107,15 @@ struct ChangeMembers {  // begins at once, and ends by itself
   NodeId node{};
   friend bool operator==(const ChangeMembers&, const ChangeMembers&) = default;
 };
+// Stands for a fault of services in histories and reports, which know only nodes. No system injects
+// it; see chaos/experiment/injection.h.
+struct OfServices {
+  std::string text;      // "kill shop(n1)"
+  std::string sentence;  // "shop(n1) was killed"
+  friend bool operator==(const OfServices&, const OfServices&) = default;
+};
 using Fault = std::variant<Cut, Delay, Loss, Limit, Garble, Reset, Kill, PowerLoss, Pause, Restart, StepClock, Disk,
-                           ChangeMembers>;
+                           ChangeMembers, OfServices>;
 
 std::string_view name_of(const Fault& fault);  // "cut", "delay", ...: the `f` in the history
 std::string describe(const Fault& fault);      // "cut n1 n2 / n3 n4 n5", "pause n3"

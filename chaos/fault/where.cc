@@ -36,7 +36,8 @@ std::string no_leader_text(const Selector& selector) {
   return "there is currently no leader" + (selector.keyspace.empty() ? "" : " of " + selector.keyspace);
 }
 
-Result<Selector> parse_selector(std::string_view text, const Geography& geography) {
+Result<Selector> parse_selector(std::string_view text, const Geography& geography,
+                                const std::vector<Region>& services) {
   if (text.empty()) return fail(Code::invalid, "a group of nodes is empty");
   Selector selector;
   if (const auto node = parse_node_name(text)) {
@@ -46,6 +47,11 @@ Result<Selector> parse_selector(std::string_view text, const Geography& geograph
   }
   if (std::ranges::count(geography.regions, ascii_lower(text), &Region::name) > 0)
     return select_region(ascii_lower(text), geography);
+  if (const auto service = std::ranges::find(services, ascii_lower(text), &Region::name); service != services.end()) {
+    selector.role = Role::service;
+    selector.region = *service;
+    return selector;
+  }
   const auto open = text.find('(');
   const std::string name = ascii_lower(trimmed(text.substr(0, open)));
   const auto* word = std::find_if(std::begin(words), std::end(words), [&](const Word& w) { return w.name == name; });
@@ -53,8 +59,11 @@ Result<Selector> parse_selector(std::string_view text, const Geography& geograph
     std::vector<std::string> known = {"n1"};
     for (const Word& w : words) known.emplace_back(w.name);
     for (const Region& region : geography.regions) known.push_back(region.name);
-    return fail(Code::invalid, fmt::format("'{}' is neither a node nor a role{}; did you mean '{}'?", text,
-                                           geography.empty() ? "" : " nor a region", nearest(name, known)));
+    for (const Region& service : services) known.push_back(service.name);
+    return fail(Code::invalid,
+                fmt::format("'{}' is neither a node nor a role{}{}; did you mean '{}'?", text,
+                            geography.empty() ? "" : " nor a region", services.empty() ? "" : " nor a service",
+                            nearest(services.empty() ? name : ascii_lower(text), known)));
   }
   selector.role = word->role;
   const bool takes_keyspace = word->role == Role::leader || word->role == Role::follower || word->role == Role::owner;
@@ -86,7 +95,7 @@ class Resolver {
     for (const int pass : {0, 1, 2, 3}) {
       for (std::size_t i = 0; i < groups.size(); ++i) {
         for (const Selector& selector : groups[i]) {
-          if (pass_of(selector.role) == pass) TRY(add(selector, resolved[i]));
+          if (pass_of(selector) == pass) TRY(add(selector, resolved[i]));
         }
       }
     }
@@ -100,7 +109,9 @@ class Resolver {
   }
 
  private:
-  static int pass_of(Role role) {
+  static int pass_of(const Selector& selector) {
+    const Role role = selector.role;
+    if (role == Role::service) return selector.region.nodes.size() == 1 ? 0 : 1;
     if (role == Role::node || role == Role::leader || role == Role::clients || role == Role::all) return 0;
     if (role == Role::region) return 1;
     return role == Role::rest ? 3 : 2;
@@ -111,6 +122,7 @@ class Resolver {
       case Role::node:
         return take(selector.node, group);
       case Role::region:
+      case Role::service:
         for (const NodeId node : selector.region.nodes) {
           if (is_free(node)) TRY(take(node, group));
         }
@@ -144,7 +156,8 @@ class Resolver {
         free_.clear();
         return {};
       case Role::all:
-        group = facts_.nodes;
+        std::erase_if(group, [](NodeId node) { return !is_instance(node); });
+        std::ranges::remove_copy_if(facts_.nodes, std::back_inserter(group), is_instance);
         return {};
     }
     return {};
@@ -223,14 +236,19 @@ bool is_selector_word(std::string_view word) {
   return parse_node_name(word) || std::ranges::count(words, word, &Word::name) > 0;
 }
 
-Result<Where> parse_where(std::string_view text, const Geography& geography) {
+bool Where::names(Role role) const {
+  const auto has_it = [role](const auto& group) { return std::ranges::count(group, role, &Selector::role) > 0; };
+  return std::ranges::any_of(groups, has_it);
+}
+
+Result<Where> parse_where(std::string_view text, const Geography& geography, const std::vector<Region>& services) {
   Where where;
   where.is_one_way = split_list(text, '>').size() > 1;
   std::set<std::string> named;
   for (const std::string_view group : split_list(text, where.is_one_way ? '>' : '/')) {
     auto& selectors = where.groups.emplace_back();
     for (const std::string_view word : split_list(group, ',')) {
-      const Selector selector = selectors.emplace_back(TRY(parse_selector(word, geography)));
+      const Selector selector = selectors.emplace_back(TRY(parse_selector(word, geography, services)));
       const std::string name = selector.role == Role::node ? to_string(selector.node) : selector.region.name;
       if (!name.empty() && !named.insert(name).second) return fail(Code::invalid, name + " is named twice");
     }

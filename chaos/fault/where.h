@@ -3,6 +3,7 @@
 //
 //   n1, n2 ...            these nodes; c: the clients that are pinned to the others
 //   us, eu ...            the nodes of this region, except those named by number or as the leader
+//   shop, shop(n2)        all instances of this service; the one beside n2
 //   leader, follower      of the cp keyspace, or leader(NAME)
 //   owner(NAME,KEY)       the first owner of a key that is not named yet
 //   any                   a random node that is not named yet
@@ -42,7 +43,8 @@ enum class Role : std::uint8_t {
   all,
   each,
   ring,
-  region
+  region,
+  service
 };
 
 struct Selector {
@@ -50,25 +52,29 @@ struct Selector {
   NodeId node{};         // Role::node
   std::string keyspace;  // empty: the first cp keyspace
   std::string key;       // Role::owner
-  Region region{};       // Role::region; it includes the nodes that may join later
+  // Role::region, with the nodes that may join later; Role::service, with its instances.
+  Region region{};
   friend bool operator==(const Selector&, const Selector&) = default;
 };
 
 struct Where {
   std::vector<std::vector<Selector>> groups;
   bool is_one_way = false;
+  bool names(Role role) const;
   friend bool operator==(const Where&, const Where&) = default;
 };
 
-// Errors: invalid, with the nearest known word.
-Result<Where> parse_where(std::string_view text, const Geography& geography = {});
+// `services` has the names of services and of instances. Errors: invalid, with the nearest known
+// word.
+Result<Where> parse_where(std::string_view text, const Geography& geography = {},
+                          const std::vector<Region>& services = {});
 std::optional<NodeId> parse_node_name(std::string_view text);  // "n3"
 bool is_selector_word(std::string_view word);                  // a node or a role, in small letters
 
 // The state of the cluster when a fault is due.
 struct Facts {
   Nodes nodes;  // those that the fault can strike
-  // Those among them that are dead or paused. Only a name, `rest` or `all` takes them.
+  // Those among them that no draw takes: dead or paused nodes, and instances of services.
   Nodes stopped{};
   Nodes cut_off;  // those that a cut keeps from the majority
   // Nothing if no leader is known now. The name is empty for the first cp keyspace.

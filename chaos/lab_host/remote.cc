@@ -101,7 +101,8 @@ Orders orders_for(const fault::Fault& fault) {
                                       fmt::format(" {:+}s", to_seconds(f.by)));
                  },
                  [](const fault::Garble&) { return Orders(); }, [](const fault::PowerLoss&) { return Orders(); },
-                 [](const fault::Disk&) { return Orders(); }, [](const fault::ChangeMembers&) { return Orders(); }},
+                 [](const fault::Disk&) { return Orders(); }, [](const fault::ChangeMembers&) { return Orders(); },
+                 [](const fault::OfServices&) { return Orders(); }},
       fault);
 }
 

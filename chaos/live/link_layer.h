@@ -112,6 +112,8 @@ class LinkLayer {
   // Resets all connections of a link, also during a cut, and returns how many there were.
   virtual Result<std::size_t> reset(LinkId link) = 0;
   virtual Result<LinkCounters> counters(LinkId link) const = 0;
+  // The bytes that this end has sent on all its links, without those of TCP itself.
+  virtual std::uint64_t data_sent_by(NodeId end) const = 0;
   virtual std::vector<LinkId> links() const = 0;
   virtual bool drops_packets() const = 0;
 };

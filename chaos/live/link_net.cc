@@ -238,6 +238,19 @@ Result<LinkCounters> LinkNet::counters(LinkId id) const {
   });
 }
 
+std::uint64_t LinkNet::data_sent_by(NodeId end) const {
+  return impl_->ask([&] {
+    std::uint64_t bytes = 0;
+    for (const auto& [id, first] : impl_->links()) {
+      if (id.from != end && id.to != end) continue;
+      LinkCounters sum = first->snapshot();
+      for (const Link* other : impl_->beside(id)) add_to(sum, other->snapshot());
+      bytes += id.from == end ? sum.bytes_forward : sum.bytes_back;
+    }
+    return bytes;
+  });
+}
+
 std::vector<LinkId> LinkNet::links() const {
   return impl_->ask([&] {
     std::vector<LinkId> result;

@@ -35,6 +35,7 @@ class LinkNet final : public LinkLayer {
   Result<void> shape(LinkId link, const LinkShape& shape) override;
   Result<std::size_t> reset(LinkId link) override;
   Result<LinkCounters> counters(LinkId link) const override;
+  std::uint64_t data_sent_by(NodeId end) const override;
   std::vector<LinkId> links() const override;
   bool drops_packets() const override { return false; }
 

@@ -13,10 +13,11 @@ namespace rift::chaos::live {
 namespace {
 
 // Gives each node an address and a namespace of its own.
-Result<std::unique_ptr<LinkLayer>> move_to_packet_net(cluster::Plan& plan, std::map<NodeId, int>& networks) {
-  auto net = TRY(PacketNet::create(static_cast<std::uint32_t>(plan.nodes.size()), PacketNet::Clients::with_harness));
+Result<std::unique_ptr<LinkLayer>> move_to_packet_net(cluster::Plan& plan, std::size_t instances,
+                                                      std::map<NodeId, int>& networks) {
+  auto net = TRY(PacketNet::create({.nodes = static_cast<std::uint32_t>(plan.nodes.size()), .instances = instances}));
+  for (const LinkId link : net->links()) networks[link.to] = net->namespace_of(node_host(link.to));
   for (auto& node : plan.nodes) {
-    networks[node.node] = net->namespace_of(node_host(node.node));
     for (std::string* address : {&node.listen, &node.peer_listen, &node.http, &node.redis})
       address->replace(0, address->rfind(':'), address_of(node_host(node.node)));
   }
@@ -90,9 +91,8 @@ Result<std::unique_ptr<LocalCluster>> LocalCluster::up(const LocalClusterOptions
   TRY(place_nodes(plan, options.geography, exists));
   const fault::Geography geography = geography_of(plan);
   if (exists) result->moved_ports_ = TRY(cluster::replace_taken_ports(plan, options.client_ports));
-  std::map<NodeId, int> networks;
   if (options.uses_packets) {
-    result->network_ = std::make_unique<Network>(TRY(move_to_packet_net(plan, networks)));
+    result->network_ = std::make_unique<Network>(TRY(move_to_packet_net(plan, options.instances, result->namespaces_)));
   } else {
     result->network_ = std::make_unique<Network>(TRY(LinkNet::create()));
   }
@@ -102,7 +102,7 @@ Result<std::unique_ptr<LocalCluster>> LocalCluster::up(const LocalClusterOptions
                                                          .log_level = options.log_level,
                                                          .lock = &*result->lock_,
                                                          .node_faults = options.node_faults,
-                                                         .networks = std::move(networks)}));
+                                                         .networks = result->namespaces_}));
   TRY(result->supervisor_->start_all());
   // Save the plan only after a successful start. An interrupted start leaves none, so the next one
   // can make another.

@@ -27,6 +27,7 @@ struct LocalClusterOptions {
   std::string log_level = "info";
   bool node_faults = false;   // see cluster::SupervisorOptions
   bool uses_packets = false;  // a PacketNet replaces the proxies; only for a new cluster
+  std::size_t instances = 0;  // of services, for which the PacketNet needs hosts
   // What to do about client ports that another program has taken.
   cluster::ClientPorts client_ports = cluster::ClientPorts::stay;
   // Called when all nodes listen, before the control socket answers. So a cluster that answers
@@ -50,6 +51,8 @@ class LocalCluster {
 
   cluster::Supervisor& supervisor() { return *supervisor_; }
   Network& network() { return *network_; }
+  // The network namespace of a node or an instance; -1 behind proxies.
+  int namespace_of(NodeId end) const { return namespaces_.contains(end) ? namespaces_.at(end) : -1; }
   cluster::Plan plan() const { return supervisor_->plan(); }
   const std::string& dir() const { return dir_; }
   // Ports that changed because another program has taken the old ones, one line each.
@@ -64,6 +67,7 @@ class LocalCluster {
 
   std::string dir_;
   std::vector<std::string> moved_ports_;
+  std::map<NodeId, int> namespaces_;
   std::function<void()> on_down_;
   std::optional<cluster::FolderLock> lock_;  // released last
   // Destroyed in reverse order: the control socket first and the proxies last, so that no request

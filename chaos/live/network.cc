@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "chaos/fault/fault.h"
 
 namespace rift::chaos::live {
 namespace {
@@ -64,10 +65,16 @@ fault::Geography Network::geography() const {
   return geography_;
 }
 
+Result<void> Network::place(NodeId instance, NodeId home) {
+  const Lock lock(mutex_);
+  homes_[instance] = home;
+  return reshape();
+}
+
 std::vector<NodeId> Network::nodes() const {
   std::set<NodeId> nodes;
   for (const LinkId link : links_->links()) nodes.insert({link.from, link.to});
-  nodes.erase(NodeId());
+  std::erase_if(nodes, [](NodeId end) { return end == NodeId() || fault::is_instance(end); });
   return {nodes.begin(), nodes.end()};
 }
 
@@ -200,7 +207,8 @@ Result<void> Network::reshape() {
     const bool is_from_clients = link.from == NodeId();
     const LinkQuality there = value_of(qualities_, link);
     const LinkQuality back = value_of(qualities_, reverse(link));
-    const Duration baseline = geography_.one_way(link.from, link.to);
+    const NodeId from = homes_.contains(link.from) ? homes_.at(link.from) : link.from;
+    const Duration baseline = geography_.one_way(from, homes_.contains(link.to) ? homes_.at(link.to) : link.to);
     TRY(links_->shape(link, {.cut_forward = forward,
                              .cut_back = (forward || is_from_clients) && is_cut(reverse(link)),
                              .delay_forward = baseline + there.delay,

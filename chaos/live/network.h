@@ -51,10 +51,13 @@ class Network {
   Result<std::string> add_beside(LinkId link, const std::string& target) { return links_->add_beside(link, target); }
   Result<std::string> add_front(const Front& front) { return links_->add_front(front); }
   bool drops_packets() const { return links_->drops_packets(); }
+  std::uint64_t data_sent_by(NodeId end) const { return links_->data_sent_by(end); }
 
   // From now on, the existing links between regions have their delay. delay() adds to it.
   Result<void> set_geography(fault::Geography geography);
   fault::Geography geography() const;
+  // Puts an instance of a service into the region of a node. Call it when its links exist.
+  Result<void> place(NodeId instance, NodeId home);
   std::vector<NodeId> nodes() const;  // those with links, in order
 
   // Takes at least two disjoint groups of known nodes. Nodes in no group keep all their links.
@@ -98,6 +101,7 @@ class Network {
   std::map<LinkId, LinkQuality> qualities_ GUARDED_BY(mutex_);
   std::map<LinkId, std::uint64_t> rates_ GUARDED_BY(mutex_);
   fault::Geography geography_ GUARDED_BY(mutex_);
+  std::map<NodeId, NodeId> homes_ GUARDED_BY(mutex_);  // of instances
   unsigned next_cut_ GUARDED_BY(mutex_) = 1;
 };
 

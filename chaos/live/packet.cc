@@ -4,16 +4,21 @@
 #include <netinet/ip.h>
 #include <netinet/tcp.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstring>
 
 #include <fmt/core.h>
+
+#include "chaos/fault/fault.h"
 
 namespace rift::chaos::live {
 namespace {
 
 constexpr std::uint32_t network_prefix = 127U << 8 | 77U;
 constexpr std::uint32_t client_host_offset = 100;
+constexpr std::uint32_t first_instance_host = 201;
+static_assert(first_instance_host + fault::instances_max <= harness_host);
 
 template <class Header>
 std::optional<Header> header_at(std::string_view packet, std::size_t offset) {
@@ -35,9 +40,15 @@ std::uint16_t internet_checksum(const Header& header, std::uint64_t sum) {
 
 }  // namespace
 
-Host node_host(NodeId node) { return static_cast<Host>(node.value()); }
+Host node_host(NodeId node) {
+  return static_cast<Host>(fault::is_instance(node) ? node.value() - fault::first_instance + first_instance_host
+                                                    : node.value());
+}
 Host client_host(NodeId node) { return static_cast<Host>(node.value() + client_host_offset); }
-NodeId node_of(Host host) { return NodeId(host % client_host_offset); }
+NodeId node_of(Host host) {
+  return NodeId(host >= first_instance_host ? host - first_instance_host + fault::first_instance
+                                            : host % client_host_offset);
+}
 
 std::string address_of(Host host) { return fmt::format("127.77.0.{}", host); }
 std::string alias_of(Host host) { return fmt::format("127.77.1.{}", host); }
@@ -67,6 +78,7 @@ std::optional<TcpSegment> tcp_segment_of(std::string_view packet) {
                      .opens = tcp->syn != 0,
                      .finishes = tcp->fin != 0,
                      .resets = tcp->rst != 0};
+  segment.data_bytes = packet.size() - std::min(packet.size(), std::size_t{4} * (ip->ihl + tcp->doff));
   if (tcp->ack != 0) segment.acknowledged = ntohl(tcp->ack_seq);
   return segment;
 }

@@ -15,7 +15,7 @@ namespace rift::chaos::live {
 
 using Host = std::uint8_t;  // the last byte of its address
 constexpr Host harness_host = 254;
-Host node_host(NodeId node);
+Host node_host(NodeId node);    // also of an instance of a service
 Host client_host(NodeId node);  // for the clients of another store, beside this node
 NodeId node_of(Host host);      // of either kind
 
@@ -42,6 +42,7 @@ struct TcpSegment {
   bool opens = false;     // SYN
   bool finishes = false;  // FIN
   bool resets = false;    // RST
+  std::size_t data_bytes = 0;
 };
 std::optional<TcpSegment> tcp_segment_of(std::string_view packet);
 // The packet that resets the sender of `segment`, which must acknowledge something (RFC 9293).

@@ -18,20 +18,23 @@ constexpr Duration switch_sleep_max = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Result<std::unique_ptr<PacketNet>> PacketNet::create(std::uint32_t nodes, Clients clients) {
+Result<std::unique_ptr<PacketNet>> PacketNet::create(const Options& options) {
+  std::vector<NodeId> ends;
+  for (std::uint32_t n = 1; n <= options.nodes; ++n) ends.emplace_back(n);
+  for (std::uint32_t i = 0; i < options.instances; ++i) ends.emplace_back(fault::first_instance + i);
   std::vector<Host> hosts{harness_host};
-  for (std::uint32_t n = 1; n <= nodes; ++n) {
-    hosts.push_back(node_host(NodeId(n)));
-    if (clients == Clients::beside_nodes) hosts.push_back(client_host(NodeId(n)));
+  for (const NodeId end : ends) {
+    hosts.push_back(node_host(end));
+    if (options.clients == Clients::beside_nodes && !fault::is_instance(end)) hosts.push_back(client_host(end));
   }
   Namespaces spaces = TRY(Namespaces::create(hosts));
   cluster::Descriptor wake(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (wake.get() < 0) return cluster::io_error("cannot start the packet network");
-  return std::unique_ptr<PacketNet>(new PacketNet(nodes, std::move(spaces), std::move(wake)));
+  return std::unique_ptr<PacketNet>(new PacketNet(std::move(ends), std::move(spaces), std::move(wake)));
 }
 
-PacketNet::PacketNet(std::uint32_t nodes, Namespaces spaces, cluster::Descriptor wake)
-    : nodes_(nodes),
+PacketNet::PacketNet(std::vector<NodeId> ends, Namespaces spaces, cluster::Descriptor wake)
+    : ends_(std::move(ends)),
       spaces_(std::move(spaces)),
       wake_(std::move(wake)),
       switch_([this](Host to, std::string_view packet) { spaces_.deliver(to, packet); }, /*seed=*/1),
@@ -79,6 +82,12 @@ Result<std::string> PacketNet::add(LinkId link, const std::string& target) {
   return link.from == NodeId() ? alias_of(node_host(link.to)) + target.substr(target.rfind(':')) : target;
 }
 
+// Clients in this process's namespace meet faults only on the way to an alias.
+Result<std::string> PacketNet::add_front(const Front& front) {
+  const bool needs_alias = front.callers == std::vector{NodeId()} && !spaces_.ports().contains(client_host(NodeId(1)));
+  return needs_alias ? add({NodeId(), front.node}, front.target) : front.target;
+}
+
 // Between two nodes, the opposite link has a shape of its own.
 Result<void> PacketNet::shape(LinkId link, const LinkShape& shape) {
   const Lock lock(mutex_);
@@ -108,13 +117,15 @@ Result<LinkCounters> PacketNet::counters(LinkId link) const {
   return sum;
 }
 
+std::uint64_t PacketNet::data_sent_by(NodeId end) const {
+  const Lock lock(mutex_);
+  return switch_.data_sent_by(end);
+}
+
 std::vector<LinkId> PacketNet::links() const {
   std::vector<LinkId> all;
-  for (std::uint32_t from = 0; from <= nodes_; ++from) {
-    for (std::uint32_t to = 1; to <= nodes_; ++to) {
-      if (from != to) all.push_back({.from = NodeId(from), .to = NodeId(to)});
-    }
-  }
+  for (const NodeId to : ends_) all.push_back({.from = NodeId(), .to = to});
+  for (const fault::Link& link : fault::links_between(ends_, ends_)) all.push_back({.from = link.from, .to = link.to});
   return all;
 }
 

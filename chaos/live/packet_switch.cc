@@ -5,10 +5,16 @@
 namespace rift::chaos::live {
 namespace {
 
-// A client shares the links of its node, unless it talks to that node. Nothing: no fault applies.
+// A client shares the links of its node, unless it talks to a service.
+NodeId link_end(Host host, Host other) {
+  if (host == harness_host) return {};
+  const bool is_client = host != node_host(node_of(host));
+  return is_client && other != harness_host && fault::is_instance(node_of(other)) ? NodeId() : node_of(host);
+}
+
+// Between a node and its own client, the link is that of the clients. Nothing: no fault applies.
 std::optional<LinkId> link_between(Host from, Destination to) {
-  const LinkId link{.from = from == harness_host ? NodeId() : node_of(from),
-                    .to = to.host == harness_host ? NodeId() : node_of(to.host)};
+  const LinkId link{.from = link_end(from, to.host), .to = link_end(to.host, from)};
   if ((from == harness_host || to.host == harness_host) && !to.is_alias) return std::nullopt;
   if (link.from != link.to) return link;
   return from == node_host(link.from) ? LinkId{link.from, NodeId()} : LinkId{NodeId(), link.to};
@@ -26,10 +32,12 @@ void PacketSwitch::receive(Host from, std::string packet, Time now) {
   if (!to) return;
   const auto link = link_between(from, *to);
   if (!link) return deliver_(to->host, packet);
-  if (from == node_host(link->from) && to->host == node_host(link->to)) senders_.insert(link->from);
+  if (from == node_host(link->from) && to->host == node_host(link->to) && !fault::is_instance(link->to))
+    senders_.insert(link->from);
+  const auto segment = tcp_segment_of(packet);
+  data_sent_[link->from] += segment ? segment->data_bytes : packet.size();
   Way& way = ways_[*link];
   if (way.condition.is_cut) return count_cut(way.counters, packet);
-  const auto segment = tcp_segment_of(packet);
   if (segment && !track({from, segment->from_port, to->host, segment->to_port}, *link, *segment)) return;
   if (random_.chance(way.condition.loss)) {
     ++way.counters.packets_lost;

@@ -37,6 +37,7 @@ class PacketSwitch {
   // Resets the ends of TCP connections that send on this link, and returns their number.
   std::size_t reset(LinkId link);
   LinkCounters counters(LinkId link) const;  // of one direction
+  std::uint64_t data_sent_by(NodeId end) const { return data_sent_.contains(end) ? data_sent_.at(end) : 0; }
   // Whether the node has sent a packet to another node. Their clients do not count.
   bool has_reached_peer(NodeId node) const { return senders_.contains(node); }
 
@@ -67,6 +68,7 @@ class PacketSwitch {
   std::map<LinkId, Way> ways_;
   std::map<FlowId, Flow> flows_;
   std::set<NodeId> senders_;
+  std::map<NodeId, std::uint64_t> data_sent_;  // see LinkLayer
 };
 
 }  // namespace rift::chaos::live

@@ -12,6 +12,7 @@
 #include "chaos/experiment/end_state.h"
 #include "chaos/experiment/resting_keys.h"
 #include "chaos/live/redis_store.h"
+#include "chaos/live/rift_services.h"
 #include "chaos/load/workload.h"
 
 namespace rift::chaos::live {
@@ -99,6 +100,7 @@ Result<void> shrink_and_regrow(const admin::Members& members, const std::vector<
 // The threads of the watch and of the SDK post to the mailbox, so stop them first.
 ProcessSystem::~ProcessSystem() {
   programs_.reset();
+  services_.reset();
   jobs_.clear();
   job_of_.clear();
   watch_.reset();
@@ -122,10 +124,12 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
                                    .binary = options_.binary,
                                    .node_faults = needs_node_faults(experiment),
                                    .uses_packets = options_.uses_packets,
+                                   .instances = experiment.instances().size(),
                                    .on_down = options_.on_down,
                                    .geography = experiment.geography,
                                    .defers_delays = true}));
-  link_faults_.emplace(cluster_->network(), active_, LinkFaults::Traffic::full_mesh);
+  link_faults_.emplace(cluster_->network(), active_,
+                       experiment.services.empty() ? LinkFaults::Traffic::full_mesh : LinkFaults::Traffic::unknown);
   endpoints_ = direct_endpoints(cluster_->plan());
   std::map<NodeId, std::string> founding = endpoints_;
   std::erase_if(founding, [founders](const auto& entry) { return entry.first.value() > founders; });
@@ -164,9 +168,11 @@ Result<void> ProcessSystem::set_up(const experiment::Experiment& experiment) {
     store_ = TRY(LiveStore::connect(
         proxies, {.retries = experiment.retries, .tokens = experiment.tokens, .unpinned = unpinned}, mailbox_, clock_));
   }
+  services_ = TRY(host_services(experiment, *cluster_, options_.programs_dir));
   programs_ = std::make_unique<Programs>(Programs::Options{.folder = options_.programs_dir,
                                                            .shared_dir = cluster_->dir() + "/shared",
-                                                           .has_check = !experiment.hooks.check.empty()});
+                                                           .has_check = !experiment.hooks.check.empty(),
+                                                           .services = services_.get()});
   if (options_.on_ready) options_.on_ready(cluster_->plan());
   return {};
 }
@@ -219,6 +225,7 @@ void ProcessSystem::look() {
   const auto now = std::chrono::steady_clock::now();
   if (now < next_look_) return;
   next_look_ = now + look_period;
+  if (services_) services_->look();
   if (watch_) {
     experiment::Statuses statuses = watch_->statuses();
     follow_map(statuses);
@@ -266,8 +273,8 @@ Result<void> ProcessSystem::begin(experiment::FaultId id, const fault::Fault& fa
       return {};
     });
   }
+  if (const auto* kill = std::get_if<fault::Kill>(&fault)) TRY(nodes.kill_together(kill->nodes));
   for (const NodeId node : fault::nodes_of(fault)) {
-    if (std::holds_alternative<fault::Kill>(fault)) TRY(nodes.kill(node));
     if (std::holds_alternative<fault::Pause>(fault)) TRY(nodes.pause(node));
   }
   return set_clock_and_disk(fault);

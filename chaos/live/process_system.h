@@ -58,6 +58,8 @@ class ProcessSystem final : public experiment::RiftSystem {
   Result<std::vector<experiment::ProgramHistory>> stop_programs() override { return programs_->stop(clock_.start()); }
   Result<void> start_hook(experiment::CommandRole role) override;
   std::vector<experiment::CommandExit> take_exits() override { return programs_->take_exits(); }
+  experiment::Services* services() override { return services_.get(); }
+  std::vector<experiment::Lane> lanes() override { return programs_->lanes(clock_.start()); }
   Result<void> await_recovery() override;
 
   LocalCluster& cluster() { return *cluster_; }
@@ -99,6 +101,7 @@ class ProcessSystem final : public experiment::RiftSystem {
   std::map<experiment::FaultId, std::shared_ptr<Job>> job_of_;  // restarts and changes of members
   std::vector<std::shared_ptr<Job>> jobs_;                      // that may still run
   std::vector<cluster::NodeReport> processes_;
+  std::unique_ptr<ServiceHost> services_;
   std::unique_ptr<Programs> programs_;
   CpuWait cpu_wait_;
 };

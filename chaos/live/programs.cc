@@ -1,6 +1,7 @@
 #include "chaos/live/programs.h"
 
 #include <signal.h>
+#include <time.h>
 
 #include <algorithm>
 #include <array>
@@ -10,7 +11,9 @@
 
 #include <fmt/core.h>
 
+#include "base/steady.h"
 #include "base/text.h"
+#include "chaos/live/log_tail.h"
 #include "chaos/live/placeholders.h"
 #include "history/adds.h"
 #include "history/lines.h"
@@ -19,7 +22,7 @@ namespace rift::chaos::live {
 namespace {
 
 constexpr auto stop_limit = std::chrono::seconds(5);
-constexpr std::streamoff tail_bytes_max = 1500;  // of a file, in a message or a report
+constexpr Duration activity_period = std::chrono::milliseconds(250);
 // With a check, a program may stay silent. It gets this long to start.
 constexpr Duration silent_start_time = std::chrono::seconds(2);
 
@@ -33,23 +36,20 @@ constexpr std::array history_endings = {sdk_ending, redis_ending, grpc_ending, p
 constexpr std::string_view program_opening = "trap 'exit $?' TERM; ";
 constexpr std::string_view hook_opening = "set -e; ";  // a later line must not hide a failure
 
-std::string tail_of(const std::string& path) {
-  std::ifstream file(path, std::ios::binary | std::ios::ate);
-  const std::streamoff size = std::clamp<std::streamoff>(file.tellg(), 0, tail_bytes_max);
-  std::string tail(static_cast<std::size_t>(size), '\0');
-  file.seekg(-size, std::ios::end).read(tail.data(), size);
-  tail.erase(tail.find_last_not_of('\n') + 1);
-  return size == tail_bytes_max ? "..." + tail : tail;
+std::string describe_output(const std::string& path) {
+  return fmt::format("output is in {}.out and .err{}", path, quoted_tail(path + ".err"));
 }
 
-// Names the program's files, and quotes the end of its stderr without control characters.
-std::string describe_output(const std::string& path) {
-  std::string tail = tail_of(path + ".err");
-  std::ranges::replace(tail, '\t', ' ');
-  std::ranges::replace_if(
-      tail, [](char c) { return c != '\n' && (c < ' ' || c > '~'); }, '?');
-  replace_all(tail, "\n", "\n  ");
-  return fmt::format("output is in {}.out and .err{}{}", path, tail.empty() ? "" : ":\n  ", tail);
+// Changes whenever one of the tree's processes has run.
+std::uint64_t cpu_signature(const cluster::ProcessTable& table, const cluster::ProcessTree& tree) {
+  std::uint64_t sum = 0;
+  for (const pid_t pid : table.descendants(tree.keeper())) {
+    clockid_t clock = 0;
+    timespec used{};
+    if (::clock_getcpuclockid(pid, &clock) == 0 && ::clock_gettime(clock, &used) == 0)
+      sum += static_cast<std::uint64_t>(pid + used.tv_sec + used.tv_nsec);
+  }
+  return sum;
 }
 
 // A program may print other things too, JSON among them: an operation has the key "f".
@@ -105,6 +105,13 @@ std::uint64_t count_completions(const std::string& path, std::streamoff& counted
 
 }  // namespace
 
+// A hook that does not run must not seem to have printed what it did in an earlier run.
+Programs::Programs(Options options) : options_(std::move(options)) {
+  std::error_code error;
+  for (const char* file : {"/setup.out", "/setup.err", "/check.out", "/check.err"})
+    std::filesystem::remove(options_.folder + file, error);
+}
+
 // Fills in the placeholders, and opens the ports that they need.
 Result<std::string> Programs::command_for(const Load& load, NodeId node, const std::string& path) {
   std::string words = load.command;
@@ -136,11 +143,14 @@ Result<cluster::ProcessTree> Programs::launch(const Load& load, NodeId node, con
   const auto input = TRY(cluster::Descriptor::empty_input());
   const auto output = TRY(cluster::Descriptor::append_to(path + printed_ending));
   const auto errors = TRY(cluster::Descriptor::append_to(path + ".err"));
+  std::vector<std::string> variables;
+  if (options_.services != nullptr) variables = options_.services->addresses_for(NodeId(), node);
+  variables.insert(variables.end(), {"RIFT_HISTORY=" + path + sdk_ending, "RIFT_HISTORY_NODE=" + to_string(node),
+                                     "RIFT_ENDPOINTS=" + load.endpoints.at(node), "SHARED_DIR=" + options_.shared_dir,
+                                     "PYTHONUNBUFFERED=1"});
   cluster::ProcessOptions process{
       .command = {"/bin/sh", "-c", std::string(load.role == Role::program ? program_opening : hook_opening) + words},
-      .environment = cluster::environment_with(
-          {"RIFT_HISTORY=" + path + sdk_ending, "RIFT_HISTORY_NODE=" + to_string(node),
-           "RIFT_ENDPOINTS=" + load.endpoints.at(node), "SHARED_DIR=" + options_.shared_dir, "PYTHONUNBUFFERED=1"}),
+      .environment = cluster::environment_with(variables),
       .descriptors = {input.get(), output.get(), errors.get()}};
   return options_.launch ? options_.launch(node, process) : cluster::ProcessTree::start(process);
 }
@@ -167,6 +177,10 @@ Result<void> Programs::start(const Load& load) {
                         .only_prints = load.only_prints,
                         .role = load.role});
     if (load.role != Role::program) break;
+    const std::string log = "programs" + path.substr(path.rfind('/'));
+    running_.back().lane = {.service = {},
+                            .name = fmt::format("program {} ({})", number, to_string(node)),
+                            .logs = {log + printed_ending, log + ".err"}};
   }
   return {};
 }
@@ -176,7 +190,32 @@ bool Programs::needs_operations() const {
                              [this](const Running& one) { return one.role == Role::program && !is_under_test(one); });
 }
 
+void Programs::note_activity() {
+  const Time now = steady_now();
+  const auto is_watched = [this](const Running& one) { return one.role == Role::program && is_under_test(one); };
+  if (now < next_sample_ || std::ranges::none_of(running_, is_watched)) return;
+  next_sample_ = now + activity_period;
+  const auto table = cluster::ProcessTable::read();
+  for (Running& one : running_) {
+    if (!is_watched(one)) continue;
+    const bool has_ended = one.tree.wait(Duration::zero());
+    const std::uint64_t before = std::exchange(one.cpu, has_ended ? 0 : cpu_signature(table, one.tree));
+    using enum experiment::Activity;
+    one.lane.note(one.cpu != before ? working : has_ended ? down : idle, now);
+  }
+}
+
+std::vector<experiment::Lane> Programs::lanes(Time zero) const {
+  std::vector<experiment::Lane> all;
+  if (options_.services != nullptr) all = options_.services->lanes(zero);
+  for (const Running& one : running_) {
+    if (!one.lane.periods.empty()) all.push_back(one.lane.counted_from(zero));
+  }
+  return all;
+}
+
 Result<bool> Programs::check() {
+  note_activity();
   const bool has_operations = has_begun_ || count_operations() > 0 || !needs_operations();
   bool is_any_starting = false;
   for (Running& one : running_) {

@@ -11,6 +11,7 @@
 
 #include "base/result.h"
 #include "chaos/experiment/system.h"
+#include "chaos/live/service_host.h"
 #include "chaos/record/port.h"
 #include "cluster/process_tree.h"
 
@@ -22,13 +23,14 @@ class Programs {
   // Starts a process as a client of this node.
   using Launch = std::function<Result<cluster::ProcessTree>(NodeId, cluster::ProcessOptions)>;
   struct Options {
-    std::string folder;       // for their output and histories
-    std::string shared_dir;   // for their own files; it must not exist yet
-    bool has_check = false;   // then they need no history
-    Launch launch = nullptr;  // null: as any other process
+    std::string folder;                     // for their output and histories
+    std::string shared_dir;                 // for their own files; it must not exist yet
+    bool has_check = false;                 // then they need no history
+    Launch launch = nullptr;                // null: as any other process
+    const ServiceHost* services = nullptr;  // the commands get their addresses
     Duration start_limit = std::chrono::seconds(30);
   };
-  explicit Programs(Options options) : options_(std::move(options)) {}
+  explicit Programs(Options options);
 
   struct Load {
     // With the placeholders of docs/guides/test-your-program.md.
@@ -48,6 +50,8 @@ class Programs {
   // With a check or `only_prints`, silence is no error, nor is an exit after the load has begun.
   Result<bool> check();
   std::vector<experiment::CommandExit> take_exits();
+  // Those of the services, then those of the programs under test.
+  std::vector<experiment::Lane> lanes(Time zero) const;
   // How many operations the programs have completed. Reads only what is new in their files.
   std::uint64_t count_operations();
   // Ends the programs and reads their histories. Errors name the program and the line. A
@@ -67,17 +71,21 @@ class Programs {
     std::map<std::string, std::streamoff> counted_to{};  // by the ending of the file
     std::uint64_t printed = 0;                           // operations up to there
     std::uint64_t recorded = 0;
+    std::uint64_t cpu = 0;  // at the last sample; only compared
+    experiment::Lane lane{};
   };
   Result<std::string> command_for(const Load& load, NodeId node, const std::string& path);
   Result<cluster::ProcessTree> launch(const Load& load, NodeId node, const std::string& path);
   // Whether the run tests the program itself, and not only the store.
   bool is_under_test(const Running& one) const { return options_.has_check || one.only_prints; }
   bool needs_operations() const;
+  void note_activity();
   void terminate();
   Failed nothing_recorded(const std::string& when) const;
 
   const Options options_;
   std::chrono::steady_clock::time_point started_{};
+  Time next_sample_{};
   bool has_begun_ = false;
   std::vector<std::unique_ptr<record::Port>> ports_;
   std::vector<Running> running_;

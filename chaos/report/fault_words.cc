@@ -134,6 +134,9 @@ Words words_of(const fault::ChangeMembers& f, const Geography& geography) {
     return {people({f.node}, geography) + " left the cluster", "removed node", "removed nodes"};
   return {people({f.node}, geography) + " got a new, empty disk", "replaced disk", "replaced disks"};
 }
+Words words_of(const fault::OfServices& f, const Geography&) {
+  return {f.sentence, "fault of a service", "faults of services"};
+}
 
 // The fault was injected.
 Words words_of(const InjectedFault& injected, const Geography& geography) {

@@ -190,7 +190,8 @@ bool has_nodes(const Story& story) { return !story.timeline.majority.empty() || 
 }  // namespace
 
 std::string overview_html(const Story& story) {
-  const std::string cards = theorem_html(story) + sentences(story) + doubt_html(story) + control_html(story);
+  const std::string cards =
+      theorem_html(story) + sentences(story) + doubt_html(story) + control_html(story) + lanes_html(story);
   if (!has_nodes(story)) return cards + leadership_html(story);
   const std::string view = cards + "<div class='view'>" + topology(story);
   if (story.strips.empty()) return view + leadership_html(story) + "</div>" + regions_html(story);

@@ -329,6 +329,15 @@ void put_leaders(Json& run, const Story& story) {
   run["two_leaders"] = std::move(two_leaders);
 }
 
+Json lane_json(const experiment::Lane& lane) {
+  Json periods = Json::array();
+  for (const experiment::Lane::Period& period : lane.periods)
+    periods.push_back({{"activity", to_string(period.activity)},
+                       {"begin_ms", milliseconds(period.from.time_since_epoch())},
+                       {"end_ms", milliseconds(period.to.time_since_epoch())}});
+  return {{"name", lane.name}, {"service", lane.service}, {"logs", lane.logs}, {"periods", std::move(periods)}};
+}
+
 // What a comparison has once for each store.
 void put_run(Json& run, const Story& story) {
   run["subject"] = subject_json(story.results.subject);
@@ -338,6 +347,7 @@ void put_run(Json& run, const Story& story) {
                           {"reasons", application->reasons},
                           {"command", application->command},
                           {"output", application->output}};
+    for (const experiment::Lane& lane : story.lanes) run["application"]["lanes"].push_back(lane_json(lane));
   }
   put_geography(run, story);
   if (story.name.empty()) return;

@@ -64,6 +64,11 @@ Story make_story(const experiment::Experiment& experiment, const experiment::Out
   // The nodes are still watched while the checker reads them. The report ends with the load.
   std::erase_if(story.claims, [&](const auto& claim) { return claim.from >= outcome.timeline.end; });
   std::erase_if(story.leaders, [&](const auto& leader) { return leader.at > outcome.timeline.end; });
+  story.lanes = outcome.lanes;
+  for (experiment::Lane& lane : story.lanes) {
+    std::erase_if(lane.periods, [&](const auto& period) { return period.from >= outcome.timeline.end; });
+    if (!lane.periods.empty()) lane.periods.back().to = std::min(lane.periods.back().to, outcome.timeline.end);
+  }
   story.why_inconclusive = outcome.why_inconclusive;
   story.injected = outcome.injected;
   story.moments = thin_out(outcome.moments);

@@ -41,7 +41,8 @@ struct Story {
   std::vector<experiment::InjectedFault> injected;  // the faults, in order
   std::vector<experiment::Moment> moments;          // thinned out: the most hints in each time step
   std::vector<experiment::LeaderClaim> claims;
-  std::string why_inconclusive;  // as in check::Evidence
+  std::vector<experiment::Lane> lanes;  // until the end of the load
+  std::string why_inconclusive;         // as in check::Evidence
   fault::Geography geography;
   std::optional<experiment::CartStory> cart_story;  // told before the run
   std::shared_ptr<const Story> control;             // the same run without its faults; may be null

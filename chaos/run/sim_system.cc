@@ -74,11 +74,8 @@ std::string SimSystem::why_not(const experiment::Step& step) const {
   if (is_failing) return "the simulator does not support failing disk syncs";
   if (step.move == fault::MemberMove::lead || step.move == fault::MemberMove::shrink)
     return "this change of members needs real processes";
-  const auto has_clients = [](const auto& group) {
-    return std::any_of(group.begin(), group.end(), [](const auto& one) { return one.role == fault::Role::clients; });
-  };
-  if (std::any_of(step.where.groups.begin(), step.where.groups.end(), has_clients))
-    return "the simulator does not support faults on client links";
+  if (step.where.names(fault::Role::clients)) return "the simulator does not support faults on client links";
+  if (step.where.names(fault::Role::service)) return "the simulator does not run services";
   if (step.action == experiment::Action::reset)
     return "the simulator resets connections only when a network partition heals";
   return {};

@@ -1,6 +1,9 @@
 #include "chaos/search/schedules.h"
 
+#include <span>
+
 #include "base/rng.h"
+#include "chaos/search/hidden_steps.h"
 
 namespace rift::chaos::search {
 namespace {
@@ -54,6 +57,24 @@ const Form region_forms[] = {
 };
 constexpr double region_fault_share = 0.4;
 
+// Here `{0}` stands for a service, or for one of its instances.
+const Form service_forms[] = {
+    {"kill", "{0}", 1},
+    {"kill", "{0}", 1},
+    {"pause", "{0}", 1},
+    {"cut", "{0} / rest", 1},
+    {"delay", "{0} / rest", 1, {"by = '300ms'\njitter = '100ms'"}},
+};
+constexpr double service_fault_share = 0.25;
+
+// An application spends only microseconds between a commit and its reply, or between two writes. So
+// a trap first slows the store's replies down, and then resets the connections or kills a service.
+constexpr double trap_share = 0.6;  // of the schedules
+constexpr Duration trap_time = seconds(3);
+constexpr Duration trap_springs_after = seconds(2);
+
+enum class Target : std::uint8_t { nodes, regions, service };
+
 Duration draw_time(Rng& rng, Duration least, Duration most) {
   const auto grains = static_cast<std::uint64_t>(std::max(most - least, Duration()) / time_grain);
   return least + time_grain * static_cast<Duration::rep>(rng.below(grains + 1));
@@ -61,7 +82,8 @@ Duration draw_time(Rng& rng, Duration least, Duration most) {
 
 bool stops_nodes(const experiment::Step& step) {
   using enum experiment::Action;
-  return step.action == kill || step.action == pause || step.action == power_loss;
+  return (step.action == kill || step.action == pause || step.action == power_loss) &&
+         !step.where.names(fault::Role::service);
 }
 
 // A step cannot stop a node that is stopped already.
@@ -76,7 +98,12 @@ bool is_clashing(const experiment::Experiment& drawn) {
 }
 
 // Only the first step names the leader: after a fault, a store may have none for a long time.
-std::pair<std::string, std::string> draw_targets(const experiment::Experiment& so_far, bool of_regions, Rng& rng) {
+std::pair<std::string, std::string> draw_targets(const experiment::Experiment& so_far, Target target, Rng& rng) {
+  if (target == Target::service) {
+    const experiment::ServicePlan& service = so_far.services[rng.below(so_far.services.size())];
+    return {rng.chance(0.5) ? service.name : service.instances[rng.below(service.instances.size())].name, ""};
+  }
+  const bool of_regions = target == Target::regions;
   const auto& regions = so_far.geography.regions;
   const std::uint64_t count = of_regions ? regions.size() : so_far.nodes;
   const std::uint64_t one = rng.below(count);
@@ -86,16 +113,68 @@ std::pair<std::string, std::string> draw_targets(const experiment::Experiment& s
   return {fmt::format("n{}", one + 1), fmt::format("n{}", other + 1)};
 }
 
-std::string draw_step(const Form& form, bool of_regions, const experiment::Experiment& so_far, Rng& rng) {
+Duration calm_from(const experiment::Experiment& so_far) {
+  return so_far.length - std::min(so_far.length / 4, so_far.calm);
+}
+
+std::string step_text(Duration at, Duration lasts, std::string_view action, std::string_view where,
+                      std::string_view details) {
+  return fmt::format("at = '{}'\nfor = '{}'\n{} = '{}'\n{}", duration_text(at), duration_text(lasts), action, where,
+                     details);
+}
+
+std::string draw_step(const Form& form, Target target, const experiment::Experiment& so_far, Rng& rng) {
   const bool is_first = so_far.steps.empty();
-  const Duration calm_from = so_far.length - std::min(so_far.length / 4, so_far.calm);
+  const Duration end = calm_from(so_far);
   const Duration earliest = is_first ? fault_min : so_far.fault_begins() + time_grain;
-  const Duration at = draw_time(rng, earliest, is_first ? calm_from / 3 : calm_from - fault_min);
-  const Duration lasts = draw_time(rng, fault_min, form.action == "reset" ? fault_min : calm_from - at);
-  const auto [one, other] = draw_targets(so_far, of_regions, rng);
+  const Duration at = draw_time(rng, earliest, is_first ? end / 3 : end - fault_min);
+  const Duration lasts = draw_time(rng, fault_min, form.action == "reset" ? fault_min : end - at);
+  const auto [one, other] = draw_targets(so_far, target, rng);
   const std::string where = fmt::format(fmt::runtime(form.where), one, other);
-  return fmt::format("at = '{}'\nfor = '{}'\n{} = '{}'\n{}", duration_text(at), duration_text(lasts), form.action,
-                     where, form.details[rng.below(form.details.size())]);
+  return step_text(at, lasts, form.action, where, form.details[rng.below(form.details.size())]);
+}
+
+// Returns nothing if the drawn form does not fit the cluster.
+std::vector<std::string> draw_single(const experiment::Experiment& so_far, const ScheduleOptions& options, Rng& rng) {
+  Target target = Target::nodes;
+  if (so_far.geography.regions.size() > 1 && rng.chance(region_fault_share)) target = Target::regions;
+  if (!so_far.services.empty() && rng.chance(service_fault_share)) target = Target::service;
+  std::span<const Form> choice = forms;
+  if (target == Target::regions) choice = region_forms;
+  if (target == Target::service) choice = service_forms;
+  const Form& form = choice[rng.below(choice.size())];
+  if (so_far.nodes < form.nodes_min || std::ranges::count(options.faults, form.action) == 0) return {};
+  return {draw_step(form, target, so_far, rng)};
+}
+
+// Each instance is a chance to meet the right moment, so a service is killed as a whole, and one
+// with more instances more often.
+std::vector<std::string> draw_trap(const experiment::Experiment& so_far, Rng& rng) {
+  const Duration at = draw_time(rng, fault_min, std::min(calm_from(so_far) / 4, calm_from(so_far) - trap_time));
+  const std::string slow = step_text(at, trap_time, "delay", "all > c", "by = '200ms'\njitter = '100ms'");
+  const Duration springs = at + trap_springs_after;
+  if (so_far.services.empty() || rng.chance(0.5)) return {slow, step_text(springs, fault_min, "reset", "c / all", "")};
+  const auto instances = so_far.instances();
+  const std::string& name = instances[rng.below(instances.size())].name;
+  return {slow, step_text(springs, fault_min, "kill", name.substr(0, name.find('(')), "")};
+}
+
+// Adds all of the steps, or none if they do not fit those that it has.
+Result<void> try_to_add(const std::vector<std::string>& steps, const ScheduleOptions& options, Draft& draft,
+                        experiment::Experiment& so_far) {
+  if (steps.empty()) return {};
+  Draft longer = draft;
+  for (const std::string& step : steps) longer.tables("step").push_back(TRY(experiment::parse_toml(step, "step")));
+  auto drawn = longer.parse();
+  const auto is_allowed = [&](const experiment::Step& step) {
+    const auto action = step.action == experiment::Action::power_loss ? experiment::Action::disk : step.action;
+    return std::ranges::count(options.faults, to_string(action)) > 0 && options.is_possible(step);
+  };
+  if (!drawn || is_clashing(*drawn) || !std::ranges::all_of(drawn->steps, is_allowed) || has_hidden_step(*drawn))
+    return {};
+  draft = std::move(longer);
+  so_far = std::move(*drawn);
+  return {};
 }
 
 }  // namespace
@@ -159,19 +238,9 @@ Result<Draft> with_drawn_faults(Draft draft, const ScheduleOptions& options) {
                                          duration_text(explored_length_min));
   Rng rng(options.seed);
   const std::uint64_t wanted = 1 + rng.below(drawn_steps_max);
-  for (int draw = 0; draw < draws_max && so_far.steps.size() < wanted; ++draw) {
-    const bool of_regions = so_far.geography.regions.size() > 1 && rng.chance(region_fault_share);
-    const Form& form =
-        of_regions ? region_forms[rng.below(std::size(region_forms))] : forms[rng.below(std::size(forms))];
-    if (so_far.nodes < form.nodes_min || std::ranges::count(options.faults, form.action) == 0) continue;
-    draft.tables("step").push_back(TRY(experiment::parse_toml(draw_step(form, of_regions, so_far, rng), "step")));
-    auto longer = draft.parse();
-    if (longer && !is_clashing(*longer) && std::ranges::all_of(longer->steps, options.is_possible)) {
-      so_far = std::move(*longer);
-    } else {
-      draft.tables("step").pop_back();
-    }
-  }
+  if (so_far.has_commands() && rng.chance(trap_share)) TRY(try_to_add(draw_trap(so_far, rng), options, draft, so_far));
+  for (int draw = 0; draw < draws_max && so_far.steps.size() < wanted; ++draw)
+    TRY(try_to_add(draw_single(so_far, options, rng), options, draft, so_far));
   if (so_far.steps.empty())
     return rift::fail(Code::invalid, "none of these faults is possible on this cluster; see rift chaos doctor");
   std::ranges::stable_sort(draft.tables("step"), {}, [](Node step) { return *duration_at(step, "at"); });

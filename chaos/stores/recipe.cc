@@ -141,6 +141,8 @@ Result<Recipe> parse_recipe(const std::string& text, const std::string& file) {
   TRY(table.text("failure_timeout", recipe.failure_timeout));
   TRY(table.text("user", recipe.user));
   TRY(table.duration("start_limit", recipe.start_limit));
+  TRY(table.duration("recovery_limit", recipe.recovery_limit));
+  TRY(table.duration("restart_after", recipe.restart_after));
   TRY(table.word("final_state", recipe.ends_with_reads, parse_final_state, {"dumps", "reads"}));
   TRY(read_parameters(table, recipe));
   TRY(read_variables(table, "environment", recipe.environment));

@@ -37,6 +37,8 @@ struct Recipe {
   std::vector<std::string> ports;
   std::string user;  // of the nodes, if this program runs as root
   Duration start_limit = std::chrono::seconds(120);
+  std::optional<Duration> recovery_limit;  // after the load; nothing: see RecipeSystem
+  std::optional<Duration> restart_after;   // of a command that exits; nothing: it stays down
   // The final state comes from reads, not from dumps.
   bool ends_with_reads = false;
   std::map<std::string, std::string> environment;  // for the user's commands; a shell expands it

@@ -13,17 +13,32 @@ namespace {
 constexpr Duration report_period = std::chrono::milliseconds(100);
 // Sentinel demotes an old primary up to 20 s after the heal.
 constexpr Duration settle_limit = std::chrono::seconds(60);
+// For the other nodes, when one is gone for good.
+constexpr Duration survivors_limit = std::chrono::seconds(3);
 
-// Empty if all nodes are ready and hold the same.
-std::string find_unsettled(const StoreCluster& cluster, const std::vector<Reply>& dumps) {
-  for (std::size_t i = 0; i < dumps.size(); ++i) {
-    const std::string node = to_string(cluster.nodes()[i]);
-    if (!cluster.state_of(cluster.nodes()[i]).is_ready) return node + " was not ready";
-    if (!dumps[i].is_ok()) return fmt::format("the dump of {} failed: {}", node, dumps[i].response.why);
-    if (dumps[i].dump != dumps.front().dump)
-      return fmt::format("{} and {} still differed", to_string(cluster.nodes().front()), node);
+// The keys whose final values the checkers need.
+std::vector<std::string> judged_keys(const experiment::Inquiry& inquiry) {
+  std::vector<std::string> keys;
+  for (const auto& [key, operations] : check::by_key(inquiry.history.operations, inquiry.keyspace.name)) {
+    const check::Model model = check::model_of(operations);
+    if (model != check::Model::lock && model != check::Model::txn && !inquiry.self_reported.contains(std::string(key)))
+      keys.emplace_back(key);
   }
-  return {};
+  for (const auto& [key, is_of_workload] : load::lists_in(inquiry.history, inquiry.keyspace.name)) {
+    if (is_of_workload) keys.push_back(key);
+  }
+  return keys;
+}
+
+// Whether clients sent writes after this time, and the store took none.
+bool has_refused_writes(const history::History& history, Time since) {
+  bool were_sent = false;
+  for (const history::Operation& op : history.operations) {
+    if (op.invoke < since || !history::is_write(op)) continue;
+    if (op.outcome == Outcome::done) return false;
+    were_sent = true;
+  }
+  return were_sent;
 }
 
 }  // namespace
@@ -45,20 +60,11 @@ Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch
                                    .nodes = nodes,
                                    .logs = options_.out + "/logs",
                                    .uses_packets = options_.uses_packets,
-                                   .geography = experiment.geography}));
+                                   .geography = experiment.geography,
+                                   .instances = experiment.instances().size()}));
   hooks_ = experiment.hooks;
-  for (const experiment::Step& step : experiment.steps) {
-    for (const auto& group : step.where.groups)
-      aims_at_leader_ |= std::ranges::count(group, fault::Role::leader, &fault::Selector::role) > 0;
-  }
-  programs_.emplace(live::Programs::Options{.folder = options_.out + "/programs",
-                                            .shared_dir = options_.shell.dir() + "/shared",
-                                            .has_check = !hooks_.check.empty(),
-                                            .launch = [this](NodeId node, cluster::ProcessOptions process) {
-                                              return options_.shell.launch(
-                                                  cluster_->network().place_of({.node = node, .is_client = true}),
-                                                  std::move(process));
-                                            }});
+  for (const experiment::Step& step : experiment.steps) aims_at_leader_ |= step.where.names(fault::Role::leader);
+  TRY(host_commands(experiment));
   link_faults_.emplace(cluster_->network().links(), active_, live::LinkFaults::Traffic::unknown);
   cluster_->clients().set_levels(options_.levels);
   for (const auto& [keyspace, level] : options_.levels) {
@@ -78,6 +84,30 @@ Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch
   return {};
 }
 
+Result<void> RecipeSystem::host_commands(const experiment::Experiment& experiment) {
+  const std::string folder = options_.out + "/programs", shared_dir = options_.shell.dir() + "/shared";
+  StoreNetwork& network = cluster_->network();
+  const auto launch_instance = [this, &network](const live::ServiceHost::Instance& one,
+                                                cluster::ProcessOptions process) {
+    process.command.back().insert(0, script_opening());
+    return options_.shell.launch(network.place_of_instance(one.id, one.home), std::move(process));
+  };
+  const auto launch_program = [this, &network](NodeId node, cluster::ProcessOptions process) {
+    return options_.shell.launch(network.place_of({.node = node, .is_client = true}), std::move(process));
+  };
+  services_ = TRY(live::ServiceHost::create({.services = experiment.services,
+                                             .network = network.links(),
+                                             .folder = folder,
+                                             .shared_dir = shared_dir,
+                                             .launch = launch_instance}));
+  programs_.emplace(live::Programs::Options{.folder = folder,
+                                            .shared_dir = shared_dir,
+                                            .has_check = !hooks_.check.empty(),
+                                            .launch = launch_program,
+                                            .services = services_.get()});
+  return {};
+}
+
 // Of several nodes that claim to lead, the one with the highest term counts.
 void RecipeSystem::observe() {
   experiment::Observation::Group group{.leader = std::nullopt, .voters = members_};
@@ -94,6 +124,7 @@ void RecipeSystem::observe() {
 void RecipeSystem::run_until(Time time) {
   do {
     if (!cluster_->serve(time - now())) return;  // check_programs() has the error
+    services_->look();
     if (now() < next_report_) continue;
     next_report_ = now() + report_period;
     observe();
@@ -107,14 +138,15 @@ Result<bool> RecipeSystem::check_programs() {
 }
 
 // The stores' directory has a python3 of its own, which must not hide the user's.
-Result<void> RecipeSystem::start_command(const std::string& command, experiment::CommandRole role) {
-  live::Programs::Load load{.command = R"(PATH="${VIRTUAL_ENV:+$VIRTUAL_ENV/bin:}$PATH"; )",
-                            .endpoints = {},
-                            .only_prints = true,
-                            .role = role};
+std::string RecipeSystem::script_opening() const {
+  std::string script = R"(PATH="${VIRTUAL_ENV:+$VIRTUAL_ENV/bin:}$PATH"; )";
   for (const auto& [name, value] : options_.recipe.environment)
-    load.command += fmt::format("export {}=\"{}\"; ", name, value);
-  load.command += command;
+    script += fmt::format("export {}=\"{}\"; ", name, value);
+  return script;
+}
+
+Result<void> RecipeSystem::start_command(const std::string& command, experiment::CommandRole role) {
+  live::Programs::Load load{.command = script_opening() + command, .endpoints = {}, .only_prints = true, .role = role};
   for (const NodeId node : members_) load.endpoints[node];
   return programs_->start(load);
 }
@@ -135,19 +167,31 @@ Result<std::vector<experiment::ProgramHistory>> RecipeSystem::stop_programs() {
   return printed;
 }
 
+// A store that has used up its time gets no more for the next level.
+Result<void> RecipeSystem::await_healthy(Duration usual_limit,
+                                         const std::function<Result<std::string>()>& find_obstacle) {
+  const Duration limit = options_.recipe.recovery_limit.value_or(usual_limit);
+  const Time begin = now();
+  std::string obstacle;
+  const auto is_over = [&]() -> Result<bool> {
+    services_->look();
+    obstacle = TRY(find_obstacle());
+    return obstacle.empty() || (!cluster_->why_gone().empty() && now() - begin + waited_in_vain_ > survivors_limit);
+  };
+  TRY(cluster_->await(waited_in_vain_ > Duration::zero() ? Duration() : limit, is_over));
+  if (obstacle.empty()) return {};
+  if (waited_in_vain_ == Duration::zero()) waited_in_vain_ = now() - begin;
+  if (const std::string gone = cluster_->why_gone(); !gone.empty()) return rift::fail(Code::not_ready, gone);
+  return rift::fail(Code::not_ready, fmt::format("after {:.0f} s, {}", to_seconds(waited_in_vain_), obstacle));
+}
+
 // A node's own status proves little: an old primary is ready too, and will drop its writes. So a
 // write through each client must also have reached every node.
 Result<void> RecipeSystem::await_recovery() {
-  std::string obstacle;
-  const auto has_recovered = [&]() -> Result<bool> {
-    obstacle = cluster_->why_not_ready();
-    if (obstacle.empty())
-      obstacle = TRY(probe_agreement(*cluster_, options_.recipe.levels.front().name, ++recovery_probes_));
-    return obstacle.empty();
-  };
-  const Duration limit = std::max(settle_limit, options_.recipe.start_limit);
-  if (TRY(cluster_->await(limit, has_recovered))) return {};
-  return rift::fail(Code::not_ready, fmt::format("after {:.0f} s, {}", to_seconds(limit), obstacle));
+  return await_healthy(std::max(settle_limit, options_.recipe.start_limit), [this]() -> Result<std::string> {
+    if (std::string why = cluster_->why_not_ready(); !why.empty()) return why;
+    return probe_agreement(*cluster_, options_.recipe.levels.front().name, ++recovery_probes_);
+  });
 }
 
 // A node restarts when the one before it is ready again.
@@ -165,11 +209,12 @@ void RecipeSystem::continue_restarts() {
 
 Result<void> RecipeSystem::apply_node_faults() {
   using Wish = StoreCluster::Wish;
+  std::map<NodeId, Wish> wishes;
   for (const NodeId node : members_) {
     const fault::NodeCondition now = active_.of(node);
-    TRY(cluster_->set(node, now.is_killed ? Wish::dead : now.is_stopped ? Wish::paused : Wish::running));
+    wishes[node] = now.is_killed ? Wish::dead : now.is_stopped ? Wish::paused : Wish::running;
   }
-  return {};
+  return cluster_->set(wishes);
 }
 
 Result<void> RecipeSystem::begin(experiment::FaultId id, const fault::Fault& fault) {
@@ -182,6 +227,7 @@ Result<void> RecipeSystem::begin(experiment::FaultId id, const fault::Fault& fau
 
 Result<experiment::Effect> RecipeSystem::end(experiment::FaultId id) {
   const fault::Fault fault = active_.remove(id);
+  healed_at_ = now();
   if (fault::nodes_of(fault).empty()) return link_faults_->end(id);
   TRY(apply_node_faults());
   const auto ended = restarts_.extract(id);
@@ -197,45 +243,44 @@ std::vector<NodeId> RecipeSystem::running() {
   return nodes;
 }
 
+// Waits until the store is whole again. Leaves the last dumps in `dumps`, also if it never is.
+Result<void> RecipeSystem::settle(const experiment::Inquiry& inquiry, Dumps& dumps) {
+  const auto find_unready = [this]() -> Result<std::string> { return cluster_->why_not_ready(); };
+  const Result<void> serving = has_refused_writes(inquiry.history, healed_at_)
+                                   ? await_recovery()
+                                   : await_healthy(std::max(settle_limit, options_.recipe.start_limit), find_unready);
+  const std::vector<std::string> keys = judged_keys(inquiry);
+  const Result<void> agreeing = await_healthy(settle_limit, [&]() -> Result<std::string> {
+    std::vector<Reply> replies = TRY(cluster_->dumps(options_.levels.at(inquiry.keyspace.name), keys));
+    for (std::size_t i = 0; i < replies.size(); ++i)
+      dumps.insert_or_assign(cluster_->nodes()[i], std::move(replies[i]));
+    const std::string unready = cluster_->why_not_ready();
+    return unready.empty() ? why_dumps_differ(dumps) : unready;
+  });
+  return serving ? agreeing : serving;
+}
+
 // The store has promised no time for its replicas to agree, so this waits longer than it is asked.
 void RecipeSystem::add_evidence(const experiment::Inquiry& inquiry, check::Evidence& evidence, check::RowFacts& facts) {
   const std::string& keyspace = inquiry.keyspace.name;
-  std::vector<std::string> keys;
-  for (const auto& [key, operations] : check::by_key(inquiry.history.operations, keyspace)) {
-    const check::Model model = check::model_of(operations);
-    if (model != check::Model::lock && model != check::Model::txn && !inquiry.self_reported.contains(std::string(key)))
-      keys.emplace_back(key);
-  }
-  for (const auto& [key, is_of_workload] : load::lists_in(inquiry.history, keyspace)) {
-    if (is_of_workload) keys.push_back(key);
-  }
   const auto level = std::ranges::find(options_.recipe.levels, options_.levels.at(keyspace), &StoreLevel::name);
   evidence.isolation = level->isolation.value_or(evidence.isolation);
-  std::vector<Reply> dumps;
-  std::string obstacle;
-  const auto is_settled = cluster_->await(settle_limit, [&]() -> Result<bool> {
-    dumps = TRY(cluster_->dumps(options_.levels.at(keyspace), keys));
-    obstacle = find_unsettled(*cluster_, dumps);
-    return obstacle.empty();
-  });
   evidence.has_versions = false;
   evidence.expiry = check::Expiry::eventual;
   facts.broken = broken_[keyspace];
+  Dumps dumps;
+  const Result<void> settled = settle(inquiry, dumps);
+  if (!settled && settled.error().code != Code::not_ready) evidence.trouble = settled.error().detail;
+  if (!settled && evidence.trouble.empty())
+    facts.broken.push_back("the store did not recover: " + settled.error().detail);
+  if (evidence.trouble.empty() && !dumps.empty())
+    add_final_state(dumps, /*are_replicas=*/!options_.recipe.ends_with_reads, inquiry, evidence, facts);
+  std::ranges::move(cluster_->exits(), std::back_inserter(facts.notes));
   if (aims_at_leader_ && is_leaderless())
     facts.notes.emplace_back("no node said that it leads, so 'leader' was the first running node");
-  if (is_settled && !*is_settled)
-    facts.notes.push_back(fmt::format("{:.0f} s after the load, {}", to_seconds(settle_limit), obstacle));
   if (!options_.uses_packets && why_bypassed().empty())
     facts.notes.push_back(
         fmt::format("no TCP connection went around the proxies in {} samples", cluster_->network().samples()));
-  if (!is_settled) evidence.trouble = is_settled.error().detail;
-  if (!is_settled || !*is_settled) return;
-  evidence.owners = dumps.size();
-  evidence.digests.assign(dumps.size(), "equal");
-  evidence.final_state.emplace();
-  for (const auto& [key, value] : dumps.front().dump) {
-    if (!key.starts_with(probe_prefix)) (*evidence.final_state)[key] = {check::Held(value)};
-  }
 }
 
 }  // namespace rift::chaos::stores

@@ -6,6 +6,7 @@
 
 #include "chaos/live/link_faults.h"
 #include "chaos/live/programs.h"
+#include "chaos/stores/final_state.h"
 #include "chaos/stores/store_cluster.h"
 
 namespace rift::chaos::stores {
@@ -54,6 +55,8 @@ class RecipeSystem final : public experiment::System {
     return start_command(role == experiment::CommandRole::setup ? hooks_.setup : hooks_.check, role);
   }
   std::vector<experiment::CommandExit> take_exits() override { return programs_->take_exits(); }
+  experiment::Services* services() override { return services_.get(); }
+  std::vector<experiment::Lane> lanes() override { return programs_->lanes(clock_.start()); }
   Result<void> await_recovery() override;
   std::string why_bypassed() override { return cluster_->network().doubt(); }
   bool is_ordered(const topology::KeyspaceSpec& level) const override { return ordered_.contains(level.name); }
@@ -66,6 +69,11 @@ class RecipeSystem final : public experiment::System {
     std::optional<NodeId> last{};  // the node that was restarted last
   };
   Result<void> start_command(const std::string& command, experiment::CommandRole role);
+  Result<void> host_commands(const experiment::Experiment& experiment);
+  std::string script_opening() const;
+  // Repeats `find_obstacle` until it finds none. The error not_ready has the last one.
+  Result<void> await_healthy(Duration usual_limit, const std::function<Result<std::string>()>& find_obstacle);
+  Result<void> settle(const experiment::Inquiry& inquiry, Dumps& dumps);
   Result<void> apply_node_faults();
   void continue_restarts();
   void observe();
@@ -75,6 +83,7 @@ class RecipeSystem final : public experiment::System {
   std::vector<NodeId> members_;
   std::set<std::string> ordered_;  // the keyspaces that must be linearizable
   std::unique_ptr<StoreCluster> cluster_;
+  std::unique_ptr<live::ServiceHost> services_;
   std::optional<live::Programs> programs_;
   experiment::Hooks hooks_;
   bool aims_at_leader_ = false;  // a step does
@@ -84,6 +93,8 @@ class RecipeSystem final : public experiment::System {
   Watch watch_;
   Time next_report_{};
   std::uint64_t recovery_probes_ = 0;
+  Time healed_at_{};                                        // when the last fault has ended
+  Duration waited_in_vain_{};                               // for the store to recover
   std::map<std::string, std::vector<std::string>> broken_;  // what the probe found, by keyspace
 };
 

@@ -11,6 +11,7 @@
 #include <fstream>
 
 #include "base/text.h"
+#include "chaos/fault/fault.h"
 #include "chaos/report/words.h"
 #include "chaos/stores/installation.h"
 #include "chaos/stores/variants.h"
@@ -60,7 +61,10 @@ std::string closed_to_others(fs::path path) {
 
 }  // namespace
 
-std::string describe(Owner owner) { return (owner.is_client ? "the client of " : "") + to_string(owner.node); }
+std::string describe(Owner owner) {
+  if (fault::is_instance(owner.node)) return "a service";
+  return (owner.is_client ? "the client of " : "") + to_string(owner.node);
+}
 
 Result<std::unique_ptr<Shell>> Shell::create(const Recipe& recipe, Options options) {
   auto [ours, theirs] = TRY(cluster::SocketPair::create());
@@ -140,7 +144,7 @@ Result<Descriptor> Shell::start(const Place& place, const std::string& command, 
   std::vector streams{nothing.get(), errors.get(), errors.get()};
   if (place.owner.is_client) streams[0] = streams[1] = sockets.theirs.get();
   auto tree = TRY(launch(place, {.command = {"/bin/sh", "-c", enter + command}, .descriptors = streams}));
-  started_.push_back({.tree = std::move(tree), .owner = place.owner, .log = log});
+  started_.push_back({.tree = std::move(tree), .owner = place.owner, .command = command, .log = log});
   return std::move(sockets.ours);
 }
 
@@ -167,9 +171,17 @@ void Shell::signal(Owner owner, int number) {
   }
 }
 
+void Shell::stop_together(const std::vector<Owner>& owners) {
+  std::vector<cluster::ProcessTree*> trees;
+  for (Started& one : started_) {
+    if (std::ranges::count(owners, one.owner) > 0) trees.push_back(&one.tree);
+  }
+  cluster::ProcessTree::stop(trees);
+}
+
 // All commands stop first, so that none sees the end of another.
 void Shell::kill(Owner owner) {
-  signal(owner, SIGSTOP);
+  stop_together({owner});
   started_.remove_if([owner](const Started& one) { return one.owner == owner; });
 }
 
@@ -183,6 +195,14 @@ std::string Shell::why_exited(Owner owner) {
       return fmt::format("{}: {}{}", status->text(), last_line_of(one.log), owner.is_client ? "" : account_advice_);
   }
   return {};
+}
+
+std::string Shell::take_exited(Owner owner) {
+  const auto exited =
+      std::ranges::find_if(started_, [owner](Started& one) { return one.owner == owner && one.tree.exit(); });
+  std::string command = std::move(exited->command);
+  started_.erase(exited);
+  return command;
 }
 
 std::vector<std::pair<int, Owner>> Shell::processes() const {

@@ -55,10 +55,13 @@ class Shell {
   Result<std::string> first_line(const std::string& command);
 
   void signal(Owner owner, int number);
-  void kill(Owner owner);  // returns when its processes have ended
+  void stop_together(const std::vector<Owner>& owners);  // SIGSTOP, at one instant
+  void kill(Owner owner);                                // returns when its processes have ended
   bool has_processes(Owner owner);
   // How one of its commands has exited, with the end of its log; empty if all of them still run.
   std::string why_exited(Owner owner);
+  // Ends what is left of that command, and returns the command. Precondition: one has exited.
+  std::string take_exited(Owner owner);
   std::vector<std::pair<int, Owner>> processes() const;
 
   const std::string& dir() const { return options_.dir; }
@@ -68,6 +71,7 @@ class Shell {
   struct Started {
     cluster::ProcessTree tree;
     Owner owner;
+    std::string command;
     std::string log;
   };
   Shell(Options options, cluster::Child janitor, Descriptor to_janitor)

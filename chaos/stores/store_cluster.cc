@@ -7,6 +7,8 @@
 
 #include <fmt/core.h>
 
+#include "base/text.h"
+
 namespace rift::chaos::stores {
 namespace {
 
@@ -33,10 +35,12 @@ Result<std::unique_ptr<StoreCluster>> StoreCluster::up(Options options) {
                                            .nodes = options.nodes,
                                            .ports = options.recipe.ports,
                                            .uses_packets = options.uses_packets,
-                                           .geography = options.geography}));
+                                           .geography = options.geography,
+                                           .instances = options.instances}));
   auto result = std::unique_ptr<StoreCluster>(new StoreCluster(std::move(options), std::move(network)));
   TRY(result->launch());
   TRY(result->await_ready());
+  result->was_ready_ = true;
   result->cpu_wait_ = {};  // all processes compete for the cores while they start
   return result;
 }
@@ -84,8 +88,43 @@ Result<void> StoreCluster::await_ready() {
 
 std::string StoreCluster::why_not_ready() const {
   for (const auto& [id, node] : nodes_) {
+    if (!node.exited.empty())
+      return fmt::format("{} had exited ({}); see {}", to_string(id), node.last_exit, log_of({id}));
     if (!state_of(id).is_ready) return fmt::format("the status of {}: {}", to_string(id), node.status_error);
   }
+  return {};
+}
+
+std::string StoreCluster::why_gone() const {
+  for (const auto& [id, node] : nodes_) {
+    if (node.exited.empty() || options_.recipe.restart_after) continue;
+    return fmt::format("{} exited ({}); see {}, or set 'restart_after' in the recipe", to_string(id), node.last_exit,
+                       log_of({id}));
+  }
+  return {};
+}
+
+std::vector<std::string> StoreCluster::exits() const {
+  std::vector<std::string> sentences;
+  for (const auto& [id, node] : nodes_) {
+    if (node.exits > 0 && (node.exited.empty() || options_.recipe.restart_after))
+      sentences.push_back(fmt::format("{} exited by itself {}, and was restarted (last {})", to_string(id),
+                                      counted(node.exits, "time"), node.last_exit));
+  }
+  return sentences;
+}
+
+NodeState StoreCluster::state_of(NodeId node) const {
+  return is_running(node) && nodes_.at(node).exited.empty() ? nodes_.at(node).state : NodeState();
+}
+
+Result<void> StoreCluster::set(const std::map<NodeId, Wish>& wishes) {
+  std::vector<Owner> stopping;
+  for (const auto& [node, wish] : wishes) {
+    if (wish != Wish::running && wish != nodes_.at(node).wish) stopping.push_back({node});
+  }
+  if (!stopping.empty()) options_.shell.stop_together(stopping);
+  for (const auto& [node, wish] : wishes) TRY(set(node, wish));
   return {};
 }
 
@@ -96,6 +135,7 @@ Result<void> StoreCluster::set(NodeId node, Wish wish) {
   known.state = {};
   if (wish == Wish::dead) {
     known.stops_by.reset();
+    known.exited.clear();
     options_.shell.kill({node});
     return {};
   }
@@ -115,6 +155,24 @@ bool StoreCluster::is_running(NodeId node) const {
   return nodes_.at(node).wish == Wish::running && !nodes_.at(node).stops_by;
 }
 
+Result<void> StoreCluster::tend_exits(NodeId id, Node& node) {
+  for (const Owner owner : {Owner{.node = id}, Owner{.node = id, .is_client = true}}) {
+    const std::string why = options_.shell.why_exited(owner);
+    if (why.empty() || (!owner.is_client && node.stops_by)) continue;
+    if (owner.is_client || !was_ready_)
+      return rift::fail(Code::io,
+                        fmt::format("{} exited unexpectedly ({}); see {}", describe(owner), why, log_of(owner)));
+    node.exited.push_back(options_.shell.take_exited(owner));
+    node.restarts_at = steady_clock::now() + options_.recipe.restart_after.value_or(Duration());
+    node.last_exit = why;
+    node.state = {};
+    ++node.exits;
+  }
+  if (!options_.recipe.restart_after || !is_running(id) || steady_clock::now() < node.restarts_at) return {};
+  for (const std::string& command : std::exchange(node.exited, {})) TRY(start({id}, command));
+  return {};
+}
+
 Result<void> StoreCluster::tend(NodeId id, Node& node) {
   if (node.stops_by && (steady_clock::now() > *node.stops_by || !options_.shell.has_processes({id}))) {
     const Wish wish = node.wish;
@@ -122,12 +180,7 @@ Result<void> StoreCluster::tend(NodeId id, Node& node) {
     TRY(set(id, wish));
     node.stops_by.reset();
   }
-  for (const Owner owner : {Owner{.node = id}, Owner{.node = id, .is_client = true}}) {
-    const std::string why = options_.shell.why_exited(owner);
-    if (!why.empty() && (owner.is_client || !node.stops_by))
-      return rift::fail(Code::io,
-                        fmt::format("{} exited unexpectedly ({}); see {}", describe(owner), why, log_of(owner)));
-  }
+  TRY(tend_exits(id, node));
   if (!is_running(id) || std::exchange(node.is_asked, true)) return {};
   const Duration timeout = status_timeout + 4 * options_.geography.longest_round_trip();
   clients_.call(id, {.f = "status", .timeout = timeout}, [this, &node](const Reply& reply) {

@@ -23,12 +23,13 @@ class StoreCluster {
     std::string logs;           // a directory
     bool uses_packets = false;
     fault::Geography geography{};  // for the variables; the caller starts its delays
+    std::size_t instances = 0;     // of services
   };
   // Returns when all nodes are ready.
   static Result<std::unique_ptr<StoreCluster>> up(Options options);
 
-  // Waits at most for `limit`. Fails for ever once a process has exited by itself, a client has
-  // broken the protocol, or the run was stopped.
+  // Waits at most for `limit`. Fails for ever once a client has exited or broken the protocol, or
+  // the run was stopped. A server that exits is an error only before all nodes have been ready.
   Result<void> serve(Duration limit);
   // Makes the calls concurrently, and returns their replies in the same order.
   using Calls = std::vector<std::pair<NodeId, Call>>;
@@ -38,15 +39,18 @@ class StoreCluster {
   // Repeats `attempt` until it returns true. Returns false if `limit` has passed first.
   Result<bool> await(Duration limit, const std::function<Result<bool>()>& attempt);
 
-  std::string why_not_ready() const;  // empty if all nodes are
+  std::string why_not_ready() const;       // empty if all nodes are
+  std::string why_gone() const;            // names a server that has exited, and will not restart
+  std::vector<std::string> exits() const;  // one sentence for each node whose server has exited
   bool has_had_leader() const { return has_had_leader_; }
 
   enum class Wish : std::uint8_t { running, paused, dead };
-  Result<void> set(NodeId node, Wish wish);
+  // The nodes that are to stop do so at one instant.
+  Result<void> set(const std::map<NodeId, Wish>& wishes);
   void restart(NodeId node);  // sends SIGTERM, and starts the node again when it has exited
   bool is_running(NodeId node) const;
   // From its last status. A node that does not run is not ready.
-  NodeState state_of(NodeId node) const { return is_running(node) ? nodes_.at(node).state : NodeState(); }
+  NodeState state_of(NodeId node) const;
 
   const std::vector<NodeId>& nodes() const { return options_.nodes; }
   StoreNetwork& network() { return *network_; }
@@ -61,13 +65,19 @@ class StoreCluster {
     NodeState state;
     std::string status_error;
     bool is_asked = false;
+    std::vector<std::string> exited;  // the commands that are down
+    Instant restarts_at{};
+    std::uint64_t exits = 0;
+    std::string last_exit;
   };
   StoreCluster(Options options, std::unique_ptr<StoreNetwork> network);
   Result<Descriptor> start(Owner owner, const std::string& command);
   Result<Reply> read_all(NodeId node, const std::string& level, std::span<const std::string> keys);
+  Result<void> set(NodeId node, Wish wish);
   Result<void> launch();
   Result<void> await_ready();
   Result<void> tend(NodeId id, Node& node);
+  Result<void> tend_exits(NodeId id, Node& node);
   Result<void> look();
   Result<void> sample();
   std::string log_of(Owner owner) const;
@@ -79,6 +89,7 @@ class StoreCluster {
   std::map<NodeId, Node> nodes_;
   Instant next_look_{};
   Instant next_sample_{};
+  bool was_ready_ = false;
   bool has_had_leader_ = false;
   Result<void> health_;
 };

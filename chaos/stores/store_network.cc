@@ -12,13 +12,14 @@ namespace rift::chaos::stores {
 Result<std::unique_ptr<StoreNetwork>> StoreNetwork::create(const Options& options) {
   std::unique_ptr<live::LinkLayer> layer;
   if (options.uses_packets) {
-    layer = TRY(live::PacketNet::create(static_cast<std::uint32_t>(options.nodes.size()),
-                                        live::PacketNet::Clients::beside_nodes));
+    layer = TRY(live::PacketNet::create({.nodes = static_cast<std::uint32_t>(options.nodes.size()),
+                                         .clients = live::PacketNet::Clients::beside_nodes,
+                                         .instances = options.instances}));
   } else {
     layer = TRY(live::LinkNet::create());
   }
   auto result = std::unique_ptr<StoreNetwork>(new StoreNetwork(options, std::move(layer)));
-  for (const std::string& port : options.ports) TRY(result->add_port(port));
+  for (const std::string& port : options.ports) TRY(result->add_port(port, options.instances));
   return result;
 }
 
@@ -47,7 +48,7 @@ std::string StoreNetwork::address_of(NodeId node) const {
   return packets_ != nullptr ? live::address_of(live::node_host(node)) : "127.0.0.1";
 }
 
-Result<void> StoreNetwork::add_port(const std::string& name) {
+Result<void> StoreNetwork::add_port(const std::string& name, std::size_t instances) {
   const std::vector<unsigned> ports = cluster::free_ports(nodes_.size());
   if (ports.size() < nodes_.size()) return rift::fail(Code::io, "too few free ports on 127.0.0.1");
   std::vector<std::string> endpoints, advertised;
@@ -60,6 +61,7 @@ Result<void> StoreNetwork::add_port(const std::string& name) {
         .callers = nodes_,
         .identify = [this, node](const live::IncomingCall& call) { return traffic_.identify(node, call); }};
     front.callers[i] = NodeId();
+    for (std::uint32_t n = 0; n < instances; ++n) front.callers.emplace_back(fault::first_instance + n);
     endpoints.push_back(TRY(network_.add_front(front)));
     advertised.push_back(endpoints.back().substr(endpoints.back().rfind(':') + 1));
     variables_.at(node).push_back(fmt::format("LISTEN_{}={}", name, port));
@@ -78,6 +80,13 @@ Shell::Place StoreNetwork::place_of(Owner owner) const {
   place.network = packets_->namespace_of(owner.is_client ? live::client_host(owner.node) : live::node_host(owner.node));
   // An HTTP proxy of this machine is out of reach.
   place.variables.insert(place.variables.end(), {"no_proxy=*", "NO_PROXY=*"});
+  return place;
+}
+
+Shell::Place StoreNetwork::place_of_instance(NodeId instance, NodeId home) const {
+  Shell::Place place = place_of({.node = home, .is_client = true});
+  place.owner.node = instance;
+  if (packets_ != nullptr) place.network = packets_->namespace_of(live::node_host(instance));
   return place;
 }
 

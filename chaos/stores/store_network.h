@@ -16,11 +16,13 @@ class StoreNetwork {
     std::vector<std::string> ports;
     bool uses_packets = false;
     fault::Geography geography{};  // for the variables; the caller starts its delays
+    std::size_t instances = 0;     // of services, which call the nodes
   };
   static Result<std::unique_ptr<StoreNetwork>> create(const Options& options);
 
   live::Network& links() { return network_; }
   Shell::Place place_of(Owner owner) const;
+  Shell::Place place_of_instance(NodeId instance, NodeId home) const;
 
   Result<void> sample() { return packets_ != nullptr ? Result<void>() : traffic_.sample(); }
   std::uint64_t samples() const { return traffic_.samples(); }  // 0 on a packet network
@@ -30,7 +32,7 @@ class StoreNetwork {
  private:
   StoreNetwork(const Options& options, std::unique_ptr<live::LinkLayer> layer);
   std::string address_of(NodeId node) const;
-  Result<void> add_port(const std::string& name);
+  Result<void> add_port(const std::string& name, std::size_t instances);
 
   const std::vector<NodeId> nodes_;
   const live::PacketNet* packets_;  // the link layer of network_; null with proxies

@@ -17,7 +17,7 @@ using check::Verdict;
 experiment::Outcome unjudged(const experiment::Experiment& experiment, Verdict verdict, const std::string& why) {
   experiment::Outcome outcome;
   outcome.timeline.end = Time(experiment.length);
-  if (!experiment.hooks.check.empty()) {
+  if (!experiment.hooks.check.empty() || !experiment.services.empty()) {
     // A command's stderr follows.
     const std::size_t line_end = std::min(why.find('\n'), why.size());
     outcome.results.application = {.verdict = verdict,
@@ -39,7 +39,8 @@ experiment::Outcome unjudged(const experiment::Experiment& experiment, Verdict v
 
 experiment::Outcome run_installed(const StoreRun& run, const experiment::RunOptions& options) {
   const experiment::Experiment& wanted = run.plan.experiment;
-  if (std::ranges::none_of(wanted.loads, [](const auto& load) { return load.has_workload || load.on_stores; }))
+  if (wanted.services.empty() &&
+      std::ranges::none_of(wanted.loads, [](const auto& load) { return load.has_workload || load.on_stores; }))
     return unjudged(wanted, Verdict::skipped,
                     wanted.loads.empty() ? "no client used this keyspace" : no_programs_on_stores);
   if (const std::string why = why_not_on(run.plan.network, *run.plan.recipe); !why.empty())

@@ -1,27 +1,45 @@
-"""examples/shop, while the primary's replies to one shop are lost."""
+"""examples/shop: each bug fails under the fault that brings it out, and the mended shop passes them all."""
 
 from __future__ import annotations
 
+import os
 import shutil
+import subprocess
 from pathlib import Path
 
-from runs import RECIPES, TOP, Run
+import pytest
+from runs import RECIPES, STORES, TOP, Run
 
-LOST_REPLIES = '\n[[step]]\nat = "5s"\nfor = "6s"\ncut = "n1 > n3"\n'
+SLOW_REPLIES = '{at = "1s", for = "9s", delay = "all > c", by = "200ms", jitter = "100ms"}'
+FAULTS = {
+    "retry": SLOW_REPLIES + ', {at = "3s", for = "1s", reset = "c / all", repeat = {times = 3, every = "3s"}}',
+    "standby": '{at = "1s", for = "14s", delay = "leader > rest", by = "50ms"}, {at = "1s", for = "14s", delay = "n3 / rest", '
+               'by = "400ms"}',
+    "crash": SLOW_REPLIES + ', {at = "3s", for = "1s", kill = "shop", repeat = {times = 2, every = "6s"}}',
+}
 
 
-def run_shop(directory: Path, experiment: str) -> Run:
+@pytest.fixture(scope="module", autouse=True)
+def venv(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("venv")
+    subprocess.run([STORES / "bin/python3", "-m", "venv", folder], check=True)
+    subprocess.run([folder / "bin/pip", "install", "--quiet", "-r", TOP / "examples/shop/requirements.txt"], check=True)
+    os.environ["VIRTUAL_ENV"] = str(folder)
+
+
+def run_shop(directory: Path, bug: str, fault: str) -> Run:
     shutil.copytree(TOP / "examples/shop", directory, dirs_exist_ok=True)
-    with open(directory / experiment, "a") as file:
-        file.write(LOST_REPLIES)
-    return Run(directory, experiment, str(RECIPES / "postgres"))
+    text = (directory / "shop.toml").read_text().replace("retry standby crash", bug)
+    (directory / "e.toml").write_text(f"step = [{FAULTS[fault]}]\n{text}")
+    return Run(directory, "e.toml", str(RECIPES / "postgres"))
 
 
-def test_the_shop_charges_an_order_twice(tmp_path: Path) -> None:
-    assert run_shop(tmp_path, "shop.toml").status == 4
-    assert "was charged 2 times" in (tmp_path / "out/report.html").read_text()
+@pytest.mark.parametrize("bug, finding", [("retry", "was charged"), ("standby", "was used 2 times"), ("crash", "never paid")])
+def test_each_bug_fails(tmp_path: Path, bug: str, finding: str) -> None:
+    assert run_shop(tmp_path, bug, bug).status == 4
+    assert finding in (tmp_path / "out/programs/check.out").read_text()
 
 
-def test_the_mended_shop_retries_and_charges_once(tmp_path: Path) -> None:
-    assert run_shop(tmp_path, "mended.toml").status == 0
-    assert any("trying again" in log.read_text() for log in (tmp_path / "out/programs").iterdir())
+@pytest.mark.parametrize("fault", FAULTS)
+def test_the_mended_shop_passes(tmp_path: Path, fault: str) -> None:
+    assert run_shop(tmp_path, "", fault).status == 0

@@ -13,6 +13,8 @@
 namespace rift::cli {
 namespace {
 
+constexpr std::size_t undecided_saved_max = 20;
+
 struct ExploreOptions {
   SearchOptions search;
   std::vector<std::string> faults = chaos::search::fault_names();
@@ -31,6 +33,7 @@ struct Exploration {
   std::uint64_t held = 0;
   std::uint64_t undecided = 0;
   std::vector<Failure> failures{};
+  std::vector<std::string> undecided_files{};
 
   // A search that found nothing passes only if most of its runs could have failed.
   chaos::check::Verdict verdict() const {
@@ -59,11 +62,13 @@ Result<Exploration> explore_schedules(const ExploreOptions& options, SearchRuns&
   const auto run = [&](const chaos::search::Draft& draft) -> Result<chaos::search::Trial> {
     const auto drawn = TRY(draft.parse());
     auto trial = TRY(runs.run(drawn, schedule_label(drawn)));
-    if (trial.verdict != chaos::check::Verdict::fail) return trial;
-    const std::string file =
-        TRY(runs.save(draft, "failure-" + (drawn.steps.empty() ? "calm" : std::to_string(drawn.seed))));
+    const bool has_failed = trial.verdict == chaos::check::Verdict::fail;
+    if (trial.has_held() || (!has_failed && found.undecided_files.size() == undecided_saved_max)) return trial;
+    const std::string name = drawn.steps.empty() ? "calm" : std::to_string(drawn.seed);
+    const std::string file = TRY(runs.save(draft, (has_failed ? "failure-" : "undecided/") + name));
     tell("         saved as {}\n", file);
-    found.failures.push_back({.file = file, .reason = trial.reason});
+    if (has_failed) found.failures.push_back({.file = file, .reason = trial.reason});
+    if (!has_failed) found.undecided_files.push_back(file);
     return trial;
   };
   TRY(draw(0));  // refuses an unfit experiment before any run
@@ -104,6 +109,7 @@ Result<Exit> chaos_explore(const ExploreOptions& options, Format format, Stop& s
                   {"schedules", found.schedules},
                   {"held", found.held},
                   {"undecided", found.undecided},
+                  {"undecided_files", found.undecided_files},
                   {"failures", Json::array()}};
     for (const auto& one : found.failures) value["failures"].push_back({{"file", one.file}, {"reason", one.reason}});
     write_out("{}\n", value.dump(-1, ' ', false, Json::error_handler_t::replace));

@@ -11,6 +11,7 @@
 #include "chaos/report/comparison.h"
 #include "chaos/report/control.h"
 #include "chaos/report/junit.h"
+#include "chaos/report/words.h"
 #include "chaos/run/sim_system.h"
 #include "chaos/stores/store_run.h"
 #include "cli/common/progress.h"
@@ -203,6 +204,10 @@ Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop) {
   experiment::RunOptions options{
       .seed = wanted.seed, .is_stopped = [&stop] { return stop.is_asked(); }, .interact = wanted.interact};
   if (has_files) options.history = [&history](std::string_view line) { history << line; };
+  if (wanted.shows_progress && wanted.announces_start)
+    options.will_skip = [](const experiment::Step& step, const std::string& why) {
+      tell("warning: the run will skip {}, and so cannot pass: {}\n", chaos::report::printable(step.text), why);
+    };
   if (wanted.watch) options.progress = wanted.watch;
   if (!wanted.watch && wanted.shows_progress) options.progress = [&progress](const auto& now) { progress.show(now); };
 

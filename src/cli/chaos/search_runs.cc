@@ -20,8 +20,10 @@ namespace {
 // An earlier run may have had more nodes or programs.
 void remove_node_files(const std::string& report) {
   std::error_code error;
-  for (const auto& [folder, pattern] :
-       {std::pair("/programs", "program-[1-9]*-n+([0-9]).*"), {"/logs", "n+([0-9]).*log"}}) {
+  for (const auto& [folder, pattern] : {std::pair("/programs", "program-[1-9]*-n+([0-9]).*"),
+                                        {"/programs", "service-*-n+([0-9]).*log"},
+                                        {"/programs", "@(setup|check).@(out|err)"},
+                                        {"/logs", "n+([0-9]).*log"}}) {
     for (const auto& file : std::filesystem::directory_iterator(report + folder, error)) {
       if (::fnmatch(pattern, file.path().filename().c_str(), FNM_EXTMATCH) == 0) std::filesystem::remove(file, error);
     }
@@ -78,6 +80,7 @@ Result<chaos::search::Trial> SearchRuns::run(const chaos::experiment::Experiment
   choice.settings.clear();  // the candidate's file has them, and a sweep may have changed them
   wanted_.replay = command("run", last_run_dir() + "/experiment.toml") + choice.flags();
   remove_node_files(last_run_dir());
+  remove_report(wanted_);  // this run may leave none
   auto ran = run_and_report(wanted_, stop_);
   if (stop_.is_asked()) return rift::fail(Code::refused, "the search was stopped");
   auto trial = ran ? chaos::search::trial_of(ran->story.results) : chaos::search::Trial{.reason = ran.error().detail};
@@ -102,12 +105,14 @@ Result<std::string> SearchRuns::save(chaos::search::Draft draft, const std::stri
   std::error_code error;
   // In a file, the path of a recipe starts at the file's directory.
   if (wanted_.recipe && !wanted_.recipe->dir.empty())
-    chaos::search::set(draft.top(), "store",
-                       {.value = "./" + fs::relative(original_.stores.front(), options_.out, error).string()});
+    chaos::search::set(
+        draft.top(), "store",
+        {.value = "./" + fs::relative(original_.stores.front(), fs::path(file).parent_path(), error).string()});
   TRY(write_report_file(file, draft.text()));
   remove_node_files(saved.out);
   fs::copy(last_run_dir(), saved.out, fs::copy_options::recursive | fs::copy_options::overwrite_existing, error);
   if (error) return rift::fail(Code::io, fmt::format("cannot write {}: {}", saved.out, error.message()));
+  if (!last_) return file;
   last_->results.replay = command("run", file);
   TRY(write_report(saved, *last_));
   return file;

@@ -24,7 +24,7 @@ class ApplicationTest : public ::testing::Test {
       load = [{command = "shop", on_stores = true}]
       step = [{at = "2s", for = "2s", cut = "n1 / n2"}])",
                                                   "shop"));
-    return MUST(run_experiment(shop, system_, {})).results;
+    return MUST(run_experiment(shop, system_, options_)).results;
   }
   void exit_at(std::int64_t ms, const std::vector<int>& statuses) {
     system_.on_time = [=, this](Time now) {
@@ -41,6 +41,7 @@ class ApplicationTest : public ::testing::Test {
   }
 
   MemorySystem system_;
+  RunOptions options_;
 };
 
 TEST_F(ApplicationTest, PassesByItsCheckAlone) {
@@ -68,6 +69,35 @@ TEST_F(ApplicationTest, DoesNotPassIfTheCutBlockedNothing) {
 TEST_F(ApplicationTest, DoesNotPassIfItsProgramsMissedTheFault) {
   exit_at(1000, {0, 0});
   EXPECT_EQ(results().application->verdict, Verdict::inconclusive);
+}
+
+TEST_F(ApplicationTest, DoesNotPassIfItsProgramsSleptThroughTheFault) {
+  system_.activity = {{.service = "", .name = "program", .logs = {}}};
+  system_.activity.front().periods = {{check::at_ms(4500), check::at_ms(6000), Activity::working}};
+  EXPECT_THAT(results().application->reasons,
+              ::testing::ElementsAre(HasSubstr("no program ran during the fault at 2.0 s")));
+  system_.nodes.clear();
+  system_.activity.front().periods.front().from = check::at_ms(3500);
+  EXPECT_EQ(results().application->verdict, Verdict::pass);
+}
+
+TEST_F(ApplicationTest, PassesIfTheRunnerStandsStillUntilAfterTheEnd) {
+  system_.stands_still_at = check::at_ms(5000);
+  system_.stands_still_for = std::chrono::seconds(20);
+  system_.on_check_programs = [this] {
+    if (system_.now() >= check::at_ms(4500)) system_.run_until(system_.now() + std::chrono::seconds(1));
+  };
+  EXPECT_EQ(results().application->verdict, Verdict::pass);
+}
+
+TEST_F(ApplicationTest, HearsOfASkippedStepBeforeTheNodesStart) {
+  system_.cannot = {Action::cut};
+  std::vector<std::string> told;
+  options_.will_skip = [&](const Step& step, const std::string& why) {
+    if (system_.nodes.empty()) told.push_back(step.text + ": " + why);
+  };
+  results();
+  EXPECT_THAT(told, ::testing::ElementsAre(R"(cut = "n1 / n2": no such fault here)"));
 }
 
 TEST_F(ApplicationTest, DoesNotPassWithoutItsFault) {

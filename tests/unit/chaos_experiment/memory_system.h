@@ -114,6 +114,11 @@ class MemorySystem final : public RiftSystem {
     return {};
   }
   std::vector<CommandExit> take_exits() override { return std::exchange(exits, {}); }
+  Result<bool> check_programs() override {
+    if (on_check_programs) on_check_programs();
+    return true;
+  }
+  std::vector<Lane> lanes() override { return activity; }
 
   // The leader of every cp keyspace.
   std::optional<NodeId> leader = NodeId(1);
@@ -121,6 +126,7 @@ class MemorySystem final : public RiftSystem {
   topology::Catalog catalog;
   load::MapStore memory;
   std::function<void(Time)> on_time;
+  std::function<void()> on_check_programs;
   std::set<Action> cannot;
   std::string set_up_error;
   std::string fault_error;
@@ -133,6 +139,7 @@ class MemorySystem final : public RiftSystem {
   std::vector<ProgramHistory> recorded;
   std::optional<int> check_status = 0;  // nothing: the check never ends
   std::vector<CommandExit> exits;
+  std::vector<Lane> activity;
   std::uint64_t bytes_held = 1;  // by each link of a cut
   std::vector<Begun> begun;
   std::optional<Time> sampling_since;

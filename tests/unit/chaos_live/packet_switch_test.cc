@@ -35,6 +35,19 @@ TEST(PacketSwitch, TheDistanceBetweenRegionsDelaysAndProvesNoFault) {
   }
 }
 
+TEST(PacketSwitch, CountsTheDataOfAServiceButNotItsAcknowledgements) {
+  Wire wire;
+  const NodeId shop(fault::first_instance);
+  const Host host = node_host(shop), program = client_host(NodeId(2));
+  wire.net.set({NodeId(), shop}, {.is_cut = true}, Time());
+  wire.net.receive(program, packet_of(program, {host}, "request"), Time());
+  wire.net.receive(host, packet_of(host, {program}, ""), Time());
+  EXPECT_EQ(wire.net.counters({NodeId(), shop}).packets_cut, 1U);
+  EXPECT_EQ(wire.net.data_sent_by(shop), 0U);
+  wire.net.receive(host, packet_of(host, {1}, "query"), Time());
+  EXPECT_EQ(wire.net.data_sent_by(shop), 5U);
+}
+
 TEST(PacketSwitch, AgreesWithAModelOfCutsAndDelays) {
   struct Route {
     Host from;
