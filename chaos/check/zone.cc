@@ -57,6 +57,11 @@ std::string who(const Operation& op) {
   return op.index == final_read_index ? "the final read" : fmt::format("{}'s {}", sender_of(op), to_string(op.kind));
 }
 
+// The time of a final read only places it behind the other operations of its key.
+std::string start_text(const Operation& op) {
+  return op.index == final_read_index ? "the end of the run" : seconds_text(start_of(op));
+}
+
 std::string_view verb(const Operation& op) { return op.kind == Kind::read ? "returned" : "used"; }
 
 class KeyCheck {
@@ -135,10 +140,10 @@ class KeyCheck {
     for (const Operation* op : operations_) {
       if (!value || !is_write(*op) || op->outcome != Outcome::not_done || op->value != value) continue;
       return violation({op, &reader}, "{} at {} saw the value of {}, which had been reported as not done", who(reader),
-                       seconds_text(start_of(reader)), who(*op));
+                       start_text(reader), who(*op));
     }
     return violation({&reader}, "{} at {} returned a value that no client had written", who(reader),
-                     seconds_text(start_of(reader)));
+                     start_text(reader));
   }
 
   bool build_chains() {
@@ -217,11 +222,10 @@ class KeyCheck {
         older == nullptr
             ? std::string("nothing had been written before")
             : fmt::format("{} had established the older value at {}, before {} of the newer value began at {}",
-                          who(*older), seconds_text(end_of(*older)), who(young_late),
-                          seconds_text(start_of(young_late)));
+                          who(*older), seconds_text(end_of(*older)), who(young_late), start_text(young_late));
     return violation(
         {&late, &confirmed, older, &young_late, zones_[old.starts_last].creator, zones_[young.ends_first].creator},
-        "{} at {} {} {}, although {} had established {} at {}; {}", who(late), seconds_text(start_of(late)), verb(late),
+        "{} at {} {} {}, although {} had established {} at {}; {}", who(late), start_text(late), verb(late),
         show(old.starts_last), who(confirmed), show(young.ends_first), seconds_text(end_of(confirmed)), proof);
   }
 
@@ -232,7 +236,7 @@ class KeyCheck {
     const Operation* confirmed = zones_[later].ends_first;
     return violation({&late, confirmed, zones_[earlier].creator, zones_[later].creator},
                      "{} at {} {} {}, although {} had already established {}, which replaced it, at {}", who(late),
-                     seconds_text(start_of(late)), verb(late), show(earlier), who(*confirmed), show(later),
+                     start_text(late), verb(late), show(earlier), who(*confirmed), show(later),
                      seconds_text(end_of(*confirmed)));
   }
 

@@ -203,7 +203,7 @@ TEST(Zone, TakesTheStateAtTheEndForAReadAfterEverything) {
   EXPECT_EQ(check_linearizable(ops, "bank", {{"k", {"b"}}}).answer, Linearizable::yes);
   const auto report = check_linearizable(ops, "bank", {{"k", {"a"}}});
   ASSERT_EQ(report.answer, Linearizable::no);
-  EXPECT_THAT(report.findings.front().reason, HasSubstr("the final read"));
+  EXPECT_THAT(report.findings.front().reason, HasSubstr("the final read at the end of the run returned"));
   // The value that was read is gone as well.
   EXPECT_THAT(report.findings.front().witness, ElementsAre(10, 20, 30));
   EXPECT_EQ(report.operations, 4U);
