@@ -1,5 +1,6 @@
 #include "chaos/search/shrink.h"
 
+#include <algorithm>
 #include <set>
 
 namespace rift::chaos::search {
@@ -39,6 +40,11 @@ Draft without_time_before(Duration event, Duration gain, Draft draft) {
   return draft;
 }
 
+std::string main_cause(const Finding& finding) {
+  const auto most = std::ranges::max_element(finding.losses, {}, [](const auto& it) { return it.second; });
+  return most == finding.losses.end() || most->second == 0 ? "" : most->first;
+}
+
 class Shrinker {
  public:
   Shrinker(Draft original, const ShrinkOptions& options) : options_(options), best_{.draft = std::move(original)} {}
@@ -62,16 +68,24 @@ class Shrinker {
     const auto first = candidate.parse();
     if (!first || !tried_.insert(first->source).second) return false;
     std::uint64_t needed = options_.is_deterministic || best_.failure.empty() ? 1 : 2;
+    Finding last;
     for (std::uint64_t runs = 0; needed > 0; ++runs) {
       if (runs + needed > attempts_max) return false;
       is_late_ = !best_.failure.empty() && !options_.has_time();
       if (is_late_) return false;
       if (options_.is_deterministic) candidate.set_seed(first->seed + runs);
       const experiment::Experiment parsed = TRY(candidate.parse());
-      const Trial trial = TRY(options_.run(parsed, change));
-      if (best_.failure.empty() && !trial.failures.empty()) best_.failure = trial.failures.front();
-      if (std::ranges::count(trial.failures, best_.failure) > 0) --needed;
+      Trial trial = TRY(options_.run(parsed, change));
+      if (best_.failure.empty() && !trial.failures.empty()) {
+        best_.failure = trial.failures.front();
+        best_.before = trial.findings[best_.failure];
+        best_.cause = main_cause(best_.before);
+      }
+      if (std::ranges::count(trial.failures, best_.failure) == 0) continue;
+      last = std::move(trial.findings[best_.failure]);
+      if (best_.cause.empty() || last.losses[best_.cause] > 0) --needed;
     }
+    best_.after = std::move(last);
     best_.draft = std::move(candidate);
     TRY(options_.keep(best_.draft));
     return true;

@@ -1,5 +1,5 @@
 // Shrinks a failing experiment: removes steps, loads, clients and time while the same check fails.
-// It has no I/O; the caller runs the candidates.
+// Lost writes must also keep their main cause. It has no I/O; the caller runs the candidates.
 #pragma once
 
 #include <functional>
@@ -23,6 +23,9 @@ struct ShrinkOptions {
 struct Shrunk {
   Draft draft;
   std::string failure{};    // as in Trial::failures; empty if the original did not fail
+  std::string cause{};      // of most of the original's forbidden losses; empty if it had none
+  Finding before{};         // of the original
+  Finding after{};          // of `draft`
   bool is_minimal = false;  // false: the time ran out
 };
 Result<Shrunk> shrink(Draft original, const ShrinkOptions& options);

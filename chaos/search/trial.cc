@@ -3,6 +3,11 @@
 #include <algorithm>
 
 namespace rift::chaos::search {
+namespace {
+
+std::string in_keyspace(const check::Row& row, const std::string& text) { return row.keyspace + ": " + text; }
+
+}  // namespace
 
 Trial trial_of(const check::Results& results) {
   using check::Verdict;
@@ -16,11 +21,21 @@ Trial trial_of(const check::Results& results) {
   }
   for (const check::Row& row : results.rows) {
     if (row.verdict != Verdict::skipped) verdicts.push_back(row.verdict);
-    if (!row.reasons.empty()) first_reasons.emplace(row.verdict, row.keyspace + ": " + row.reasons.front());
-    for (const std::string& rule : row.failed_rules) trial.failures.push_back(row.keyspace + ": " + rule);
+    if (!row.reasons.empty()) first_reasons.emplace(row.verdict, in_keyspace(row, row.reasons.front()));
+    for (std::size_t i = 0; i < row.failed_rules.size(); ++i) {
+      trial.failures.push_back(in_keyspace(row, row.failed_rules[i]));
+      // The reasons for FAIL come first, in the order of their rules.
+      if (i < row.reasons.size())
+        trial.findings.emplace(trial.failures.back(), Finding{.text = in_keyspace(row, row.reasons[i])});
+    }
   }
   trial.verdict = verdicts.empty() ? Verdict::skipped : check::judge_seeds(verdicts);
   if (!trial.has_held()) trial.reason = first_reasons[trial.verdict];
+  return trial;
+}
+
+Trial with_losses(Trial trial, const check::Row& row, const std::map<std::string, std::uint64_t>& losses) {
+  for (const std::string& rule : row.failed_rules) trial.findings[in_keyspace(row, rule)].losses = losses;
   return trial;
 }
 

@@ -32,7 +32,8 @@ class SearchRuns {
 
   // Prints one line that begins with `label`. The only error is that a signal stopped the run.
   Result<chaos::search::Trial> run(const chaos::experiment::Experiment& candidate, const std::string& label);
-  // Null if the last run ended without a report.
+  // Both are null if the last run ended without a report.
+  const chaos::report::Story* last_story() const { return last_ ? &*last_ : nullptr; }
   const chaos::check::Results* last_results() const { return last_ ? &last_->results : nullptr; }
   // Writes OUT/NAME.toml, and the report of the last run into OUT/NAME. Returns the file's path.
   Result<std::string> save(chaos::search::Draft draft, const std::string& name);

@@ -147,6 +147,31 @@ TEST(Shrink, KeepsTheDrawnCutOfARegionAndThinsTheRegions) {
   EXPECT_EQ(small.nodes, 3U);
 }
 
+TEST(Shrink, KeepsTheMainCauseOfALoss) {
+  ShrinkOptions options = failing_with({});
+  options.run = [](const Experiment& one, const std::string&) -> Result<Trial> {
+    const auto count = [&](Action action) {
+      return static_cast<std::uint64_t>(std::ranges::count(one.steps, action, &Step::action));
+    };
+    const std::uint64_t to_cut = 94 * count(Action::cut), to_races = 2 * count(Action::delay);
+    if (to_cut + to_races == 0) return Trial{.verdict = check::Verdict::pass};
+    check::Row row;
+    row.keyspace = "carts";
+    row.failed_rules = {"lost"};
+    row.reasons = {"lost: " + std::to_string(to_cut + to_races)};
+    return with_losses(trial_of({.replay = {}, .rows = {row}}), row, {{"cut", to_cut}, {"races", to_races}});
+  };
+  const Shrunk shrunk = MUST(shrink(draft_of("step = [{at = '1s', for = '1s', delay = 'n1 / rest', by = '5ms'}, "
+                                             "{at = '3s', for = '1s', cut = 'each'}]"),
+                                    options));
+  const Experiment small = MUST(shrunk.draft.parse());
+  ASSERT_EQ(small.steps.size(), 1U);
+  EXPECT_EQ(small.steps.front().action, Action::cut);
+  EXPECT_EQ(shrunk.cause, "cut");
+  EXPECT_EQ(shrunk.before.text, "carts: lost: 96");
+  EXPECT_EQ(shrunk.after.text, "carts: lost: 94");
+}
+
 constexpr const char* one_pause = "length = '5s'\nstep = [{at = '1s', for = '1s', pause = 'n1'}]";
 
 TEST(Shrink, NeedsTwoRealFailuresOfThree) {
