@@ -30,6 +30,36 @@ constexpr Entry entries[] = {
     {Workload::txn, "txn", "clients read and append to several lists in one transaction (cp)"},
 };
 
+constexpr std::size_t new_keys_read_max = 16;  // a client reads only its latest ones
+
+caller::Operation register_write(const Clients& clients, const Client& client, const std::string& key) {
+  caller::Operation request = request_of(clients, Verb::put, key);
+  request.value = Bytes(fmt::format("{:v<{}}", fmt::format("c{}-{}", client.id, client.sequence), clients.value_size));
+  return request;
+}
+
+Action write_new_key(const Clients& clients, Client& client, Time scheduled) {
+  const std::string key = clients.new_key_period > Duration::zero()
+                              ? fmt::format("s{}", scheduled.time_since_epoch() / clients.new_key_period)
+                              : fmt::format("s{}.{}", client.id, client.sequence);
+  Action action = single(clients, client, register_write(clients, client, key));
+  // If no client reads it, the history needs only the hash of a large value. But the dump of
+  // another store has the value itself.
+  const bool is_read = clients.new_key_share == 1 && clients.write_share < 1;
+  if (!is_read && !clients.speak_redis) action.record.value = history::recorded_value(action.request.value.view());
+  return action;
+}
+
+// Every write has a new key, so there is no shared register to read, or to rest.
+Action draw_new_register(const Clients& clients, Client& client, Time scheduled) {
+  if (!client.rng.chance(clients.write_share) && !client.own.empty())
+    return single(clients, client, request_of(clients, Verb::get, client.own[client.rng.below(client.own.size())]));
+  Action action = write_new_key(clients, client, scheduled);
+  if (client.own.size() == new_keys_read_max) client.own.erase(client.own.begin());
+  client.own.push_back(action.record.key.str());
+  return action;
+}
+
 Action draw_action(Workload workload, const Clients& clients, Client& client, Time scheduled, bool is_still) {
   switch (workload) {
     case Workload::reg:
@@ -142,7 +172,8 @@ bool is_resting(std::string_view key) {
 }
 
 Action draw_register(const Clients& clients, Client& client, Time scheduled, bool is_still) {
-  std::string key = fmt::format("k{:02}", client.rng.below(clients.keys));
+  if (clients.new_key_share == 1 && clients.write_share > 0) return draw_new_register(clients, client, scheduled);
+  const std::string key = fmt::format("k{:02}", client.rng.below(clients.keys));
   const bool is_write = client.rng.chance(clients.write_share) && !(is_still && is_resting(key));
   const double cas_draw = client.rng.unit();
   const bool is_new_key = is_write && clients.new_key_share > 0 && client.rng.chance(clients.new_key_share);
@@ -155,25 +186,15 @@ Action draw_register(const Clients& clients, Client& client, Time scheduled, boo
     };
     return action;
   }
-  if (is_new_key) {
-    key = clients.new_key_period > Duration::zero()
-              ? fmt::format("s{}", scheduled.time_since_epoch() / clients.new_key_period)
-              : fmt::format("s{}.{}", client.id, client.sequence);
-  }
+  if (is_new_key) return write_new_key(clients, client, scheduled);
   const auto seen = client.seen.find(key);
-  const bool is_cas = !is_new_key && cas_draw < clients.cas_share && seen != client.seen.end();
-  caller::Operation request = request_of(clients, is_cas ? Verb::cas : Verb::put, key);
-  request.value = Bytes(fmt::format("{:v<{}}", fmt::format("c{}-{}", client.id, client.sequence), clients.value_size));
-  if (is_cas) {
+  caller::Operation request = register_write(clients, client, key);
+  if (cas_draw < clients.cas_share && seen != client.seen.end()) {
+    request.verb = Verb::cas;
     request.condition.kind = seen->second ? Condition::Kind::value : Condition::Kind::absent;
     if (seen->second) request.condition.value = Bytes(seen->second->str());
   }
   Action action = single(clients, client, std::move(request));
-  if (is_new_key) {
-    // No client reads it, so the history needs only the hash of a large value.
-    action.record.value = history::recorded_value(action.request.value.view());
-    return action;
-  }
   action.next = [&client, key](const Response& response, history::Operation& record) {
     history::note_answer(record, response);
     if (record.outcome == Outcome::done) client.seen[key] = record.value;

@@ -64,7 +64,7 @@ struct Clients {
   // The share of compare-and-sets among the writes of registers.
   double cas_share = 0;
   // The share of writes to registers that go to a new key, which nobody writes again. So a lost
-  // write stays lost.
+  // write stays lost. At 1, no shared register is ever written, so clients read their new keys.
   double new_key_share = 0;
   // If this is not zero, all clients that write to a new key within the same period of this length
   // use the same key. So writes at the same time race, and no later write hides the result.
@@ -88,7 +88,7 @@ struct Client {
   Rng rng;
   std::uint64_t sequence = 0;
   std::map<std::string, history::Value> seen{};  // the last value of each key that it saw
-  // Keys that it works on: sessions, deletions, locks.
+  // Keys that it works on: new registers, sessions, deletions, locks.
   std::vector<std::string> own{};
   // The current cart of a shopper.
   struct Cart {

@@ -104,6 +104,20 @@ TEST(Load, GivesAShareOfTheWritesKeysOfTheirOwnAndReadsTheirLevel) {
   for (const auto& [key, times] : new_keys) EXPECT_EQ(times, 1U) << key;
 }
 
+TEST(Load, OfUniqueWritesReadsOnlyWhatItWrote) {
+  for (const double writes : {1.0, 0.5}) {
+    LoadOptions options = story();
+    for (Clients& one : options.keyspaces) one.new_key_share = 1, one.write_share = writes;
+    std::size_t reads = 0, found = 0;
+    for (const Operation& op : run(options, seconds(5))) {
+      reads += op.kind == Kind::read ? 1 : 0;
+      found += op.kind == Kind::read && op.value ? 1 : 0;
+    }
+    EXPECT_EQ(reads > 0, writes < 1);
+    EXPECT_EQ(found, reads);
+  }
+}
+
 TEST(Load, LetsThoseWhoWriteAtOnceRaceForOneKey) {
   LoadOptions options = story();
   options.length = seconds(35);

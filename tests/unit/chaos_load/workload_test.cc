@@ -75,6 +75,8 @@ TEST(Workloads, PadValuesAndRecordLargeOnesOfNewKeysByTheirHash) {
   const Action action = next();
   EXPECT_EQ(action.request.value.size(), 2000U);
   EXPECT_LT(action.record.value->size(), 100U);
+  clients.speak_redis = true;  // another store's dump has no hashes
+  EXPECT_EQ(next().record.value->size(), 2000U);
 }
 
 TEST(Workloads, HaveNamesThatCanBeRead) {
