@@ -59,7 +59,7 @@ class CycleFinder {
     is_seen_.resize(2 * first_arc_.size());
   }
 
-  std::map<AnomalyKind, std::vector<Arc>> run() {
+  std::map<AnomalyKind, std::vector<Arc>> run(Isolation promised) {
     for (const Paths paths : {Paths::all, Paths::rw_apart, Paths::one_rw, Paths::flow, Paths::writes}) {
       paths_ = paths;
       find_components();
@@ -67,6 +67,7 @@ class CycleFinder {
       if (paths == Paths::rw_apart) search({.paths = Paths::one_rw, .is_realtime = false});
       if (paths != Paths::one_rw) search({.paths = paths, .is_realtime = false});
       search({.paths = paths, .is_realtime = true});
+      if (paths == Paths::one_rw && promised == Isolation::strong_read_committed) prefer_stale_read();
     }
     return std::move(found_);
   }
@@ -80,6 +81,7 @@ class CycleFinder {
   struct Goal {
     Paths paths;
     bool is_realtime;
+    bool is_stale_read = false;  // the rw arc follows real time directly
   };
   struct Visit {
     Vertex vertex;
@@ -158,9 +160,17 @@ class CycleFinder {
     }
   }
 
+  // Without a snapshot, a transaction may read one key early and another late. So of the cycles
+  // with real time and one rw arc, only a stale read is forbidden, and no other may hide it.
+  void prefer_stale_read() {
+    auto other = found_.extract(AnomalyKind::g_single_realtime);
+    search({.paths = Paths::one_rw, .is_realtime = true, .is_stale_read = true});
+    found_.insert(std::move(other));
+  }
+
   // A cycle begins with the kind of arc that distinguishes it from the graver ones.
   static bool suits(Goal goal, const Arc& arc, bool is_first) {
-    if (goal.is_realtime || goal.paths == Paths::writes) return true;
+    if ((goal.is_realtime && !goal.is_stale_read) || goal.paths == Paths::writes) return true;
     if (is_first) return arc.dependency == (goal.paths == Paths::flow ? Dependency::wr : Dependency::rw);
     return goal.paths != Paths::one_rw || arc.dependency != Dependency::rw;
   }
@@ -182,7 +192,7 @@ class CycleFinder {
     };
     for (std::size_t at = 0; at < visits_.size(); ++at) {
       const Vertex vertex = visits_[at].vertex;
-      if (at > 0 && (goal.is_realtime ? end_of(vertex) < begin : vertex == start)) return cycle_to(at);
+      if (at > 0 && (goal.is_realtime ? end_of(vertex) < begin : vertex == start)) return cycle_to(at, goal);
       if (is_hub(vertex) || visits_[at].depth >= depth_max) continue;
       steps_ += arcs_of(vertex).size();
       for (const Arc& arc : arcs_of(vertex)) {
@@ -195,7 +205,7 @@ class CycleFinder {
     return {};
   }
 
-  std::vector<Arc> cycle_to(std::size_t at) const {
+  std::vector<Arc> cycle_to(std::size_t at, Goal goal) const {
     std::vector<Arc> cycle;
     const std::uint32_t first = visits_.front().vertex / 2, last = visits_[at].vertex / 2;
     if (last != first) cycle.push_back({.from = last, .to = first, .dependency = Dependency::realtime});
@@ -206,6 +216,7 @@ class CycleFinder {
     std::ranges::reverse(cycle);
     // A ww or wr arc says more than real time or a hub between the same transactions.
     for (Arc& arc : cycle) {
+      if (goal.is_stale_read && arc.dependency == Dependency::realtime) continue;
       const std::span<const Arc> arcs = arcs_of(2 * arc.from);
       const auto direct = std::ranges::lower_bound(arcs, arc.to, {}, &Arc::to);
       if (direct != arcs.end() && direct->to == arc.to && direct->dependency != Dependency::rw) arc = *direct;
@@ -226,6 +237,8 @@ class CycleFinder {
 
 }  // namespace
 
-std::map<AnomalyKind, std::vector<Arc>> find_cycles(TxnGraph graph) { return CycleFinder(std::move(graph)).run(); }
+std::map<AnomalyKind, std::vector<Arc>> find_cycles(TxnGraph graph, Isolation promised) {
+  return CycleFinder(std::move(graph)).run(promised);
+}
 
 }  // namespace rift::chaos::check

@@ -26,9 +26,9 @@ struct TxnGraph {
   std::vector<Arc> arcs;  // none for real time: the operations have their times
 };
 
-// Returns the shortest cycle found of each kind, without hubs. For each isolation level, it has a
-// forbidden cycle if the graph has one. The search for further kinds and shorter cycles is limited
-// to a multiple of the graph's size.
-std::map<AnomalyKind, std::vector<Arc>> find_cycles(TxnGraph graph);
+// Returns the shortest cycle found of each kind, without hubs. It has a cycle that `promised`
+// forbids if the graph has one. The search for further kinds and shorter cycles is limited to a
+// multiple of the graph's size.
+std::map<AnomalyKind, std::vector<Arc>> find_cycles(TxnGraph graph, Isolation promised);
 
 }  // namespace rift::chaos::check

@@ -140,7 +140,7 @@ class IsolationCheck {
     if (held != options_.final_state->end() && held->second.size() == 1) {
       key.is_read_as_text = true;
       key.list.end_with(list_in(held->second.front().value));
-    } else if (options_.promised == Isolation::strict_serializable) {  // else the read may be stale
+    } else if (has_real_time(options_.promised)) {  // else the read may be stale
       key.list.end_with_last_read(quiet_);
     }
   }
@@ -152,7 +152,8 @@ class IsolationCheck {
         anomaly.transactions.push_back(tell_transaction(findings_.op(txn)));
     }
     TxnGraph& graph = findings_.graph;
-    for (auto& [kind, cycle] : find_cycles({graph.transactions, graph.hubs, std::move(graph.arcs)})) {
+    for (auto& [kind, cycle] :
+         find_cycles({graph.transactions, graph.hubs, std::move(graph.arcs)}, options_.promised)) {
       Anomaly& anomaly = report_.anomalies.emplace_back(Anomaly{.kind = kind});
       std::rotate(cycle.begin(), std::ranges::min_element(cycle, {}, &Arc::from), cycle.end());
       for (const Arc& arc : cycle) {
@@ -161,7 +162,8 @@ class IsolationCheck {
         anomaly.sentences.push_back(tell_arc(arc, findings_));
       }
     }
-    std::ranges::sort(report_.anomalies, {}, &Anomaly::kind);
+    std::ranges::sort(report_.anomalies, {},
+                      [this](const Anomaly& one) { return std::pair(!forbids(options_.promised, one), one.kind); });
   }
 
   void weigh_evidence(std::size_t excluded) {

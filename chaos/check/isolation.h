@@ -15,11 +15,20 @@
 
 namespace rift::chaos::check {
 
-// What a store promises. Each level includes the later ones.
-enum class Isolation : std::uint8_t { strict_serializable, serializable, snapshot_isolation, read_committed };
-constexpr std::string_view isolation_names = "strict-serializable, serializable, snapshot-isolation or read-committed";
+// What a store promises. Each of the first four levels includes the next. A strong level adds
+// real-time order to its namesake, as strict_serializable does to serializable.
+enum class Isolation : std::uint8_t {
+  strict_serializable,
+  serializable,
+  snapshot_isolation,
+  read_committed,
+  strong_snapshot_isolation,
+  strong_read_committed,
+};
 std::string_view to_string(Isolation level);
 std::optional<Isolation> parse_isolation(std::string_view text);
+Isolation with_real_time(Isolation level);
+inline bool has_real_time(Isolation level) { return with_real_time(level) == level; }
 
 // The gravest come first. docs/reference/isolation.md defines them.
 enum class AnomalyKind : std::uint8_t {
@@ -42,9 +51,7 @@ enum class AnomalyKind : std::uint8_t {
   g_nonadjacent_realtime,
   g2_realtime,
 };
-std::string_view to_string(AnomalyKind kind);   // "G2"
-std::string_view meaning_of(AnomalyKind kind);  // "write skew"
-bool forbids(Isolation level, AnomalyKind kind);
+std::string_view to_string(AnomalyKind kind);  // "G2"
 
 // Why one transaction precedes another: the other appended after it (ww), read its append (wr),
 // appended what it had not seen (rw), or began after it had ended.
@@ -66,7 +73,9 @@ struct Anomaly {
   std::vector<Edge> cycle{};             // from each transaction to the next; empty: no cycle
   std::vector<std::string> sentences{};  // of a cycle: one for each edge
 };
-std::string describe(const Anomaly& anomaly);  // its name and its sentences, on one line
+std::string_view meaning_of(const Anomaly& anomaly);  // "write skew"
+std::string describe(const Anomaly& anomaly);         // its name and its sentences, on one line
+bool forbids(Isolation level, const Anomaly& anomaly);
 
 struct IsolationOptions {
   Isolation promised = Isolation::strict_serializable;
@@ -84,7 +93,8 @@ struct IsolationReport {
   // Done transactions that began while another used one of their keys. One of the two appended to
   // the key, and some transaction read it.
   std::uint64_t overlapping = 0;
-  std::vector<Anomaly> anomalies{};   // one of each kind found, allowed or not; the gravest first
+  // One of each kind found: the forbidden ones first, and otherwise the gravest.
+  std::vector<Anomaly> anomalies{};
   std::vector<std::uint64_t> lost{};  // the done transactions with a lost append, by index
   // Why finding no violation shows nothing, one sentence each. Empty without transactions.
   std::vector<std::string> missing{};

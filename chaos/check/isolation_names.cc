@@ -10,8 +10,14 @@
 namespace rift::chaos::check {
 namespace {
 
-constexpr std::array<std::string_view, 4> isolation_levels = {"strict-serializable", "serializable",
-                                                              "snapshot-isolation", "read-committed"};
+constexpr auto isolation_levels = std::to_array<std::string_view>({
+    "strict-serializable",
+    "serializable",
+    "snapshot-isolation",
+    "read-committed",
+    "strong-snapshot-isolation",
+    "strong-read-committed",
+});
 
 constexpr auto anomaly_names = std::to_array<std::pair<std::string_view, std::string_view>>({
     {"garbage-read", "an element from nowhere"},
@@ -29,11 +35,20 @@ constexpr auto anomaly_names = std::to_array<std::pair<std::string_view, std::st
     {"G2", "write skew"},
     {"G0-realtime", "writes against real time"},
     {"G1c-realtime", "information flow against real time"},
-    {"G-single-realtime", "stale read"},
+    {"G-single-realtime", "read skew through real time"},
     {"G-nonadjacent-realtime", "long fork through real time"},
     {"G2-realtime", "write skew through real time"},
 });
 static_assert(anomaly_names.size() == static_cast<std::size_t>(AnomalyKind::g2_realtime) + 1);
+
+// Whether a transaction missed an append that had committed before the transaction began.
+bool is_stale_read(const Anomaly& anomaly) {
+  if (anomaly.kind != AnomalyKind::g_single_realtime) return false;
+  const auto& cycle = anomaly.cycle;
+  const auto real_time = std::ranges::find(cycle, Dependency::realtime, &Anomaly::Edge::dependency);
+  const auto next = static_cast<std::size_t>(real_time - cycle.begin()) + 1;
+  return cycle.at(next % cycle.size()).dependency == Dependency::rw;
+}
 
 }  // namespace
 
@@ -45,26 +60,50 @@ std::optional<Isolation> parse_isolation(std::string_view text) {
   return static_cast<Isolation>(found - isolation_levels.begin());
 }
 
+Isolation with_real_time(Isolation level) {
+  if (level == Isolation::serializable) return Isolation::strict_serializable;
+  if (level == Isolation::snapshot_isolation) return Isolation::strong_snapshot_isolation;
+  return level == Isolation::read_committed ? Isolation::strong_read_committed : level;
+}
+
 std::string_view to_string(AnomalyKind kind) { return anomaly_names.at(static_cast<std::size_t>(kind)).first; }
-std::string_view meaning_of(AnomalyKind kind) { return anomaly_names.at(static_cast<std::size_t>(kind)).second; }
+
+std::string_view meaning_of(const Anomaly& anomaly) {
+  return is_stale_read(anomaly) ? "stale read" : anomaly_names.at(static_cast<std::size_t>(anomaly.kind)).second;
+}
 
 std::string_view to_string(Dependency dependency) {
   return std::array{"ww", "wr", "rw", "realtime"}.at(static_cast<std::size_t>(dependency));
 }
 
-bool forbids(Isolation level, AnomalyKind kind) {
+bool forbids(Isolation level, const Anomaly& anomaly) {
   using enum AnomalyKind;
-  return kind <= std::array{g2_realtime, g2, g_nonadjacent, g1c}.at(static_cast<std::size_t>(level));
+  const AnomalyKind kind = anomaly.kind;
+  switch (level) {
+    case Isolation::strict_serializable:
+      return true;
+    case Isolation::serializable:
+      return kind <= g2;
+    case Isolation::snapshot_isolation:
+      return kind <= g_nonadjacent;
+    case Isolation::read_committed:
+      return kind <= g1c;
+    case Isolation::strong_snapshot_isolation:
+      return kind != g2 && kind != g2_realtime;
+    case Isolation::strong_read_committed:
+      return kind <= g1c || kind == g0_realtime || kind == g1c_realtime || is_stale_read(anomaly);
+  }
+  return true;
 }
 
 const Anomaly* IsolationReport::violation() const {
-  return !anomalies.empty() && forbids(promised, anomalies.front().kind) ? &anomalies.front() : nullptr;
+  return !anomalies.empty() && forbids(promised, anomalies.front()) ? &anomalies.front() : nullptr;
 }
 
 std::string describe(const Anomaly& anomaly) {
   constexpr std::size_t told_max = 6;
   const auto told = std::span(anomaly.sentences).first(std::min(anomaly.sentences.size(), told_max));
-  return fmt::format("{} ({}): {}{}", to_string(anomaly.kind), meaning_of(anomaly.kind), fmt::join(told, "; "),
+  return fmt::format("{} ({}): {}{}", to_string(anomaly.kind), meaning_of(anomaly), fmt::join(told, "; "),
                      told.size() < anomaly.sentences.size() ? "; ..." : "");
 }
 

@@ -29,10 +29,10 @@ std::string tell_undrawn(const Anomaly& anomaly) {
 }
 
 std::string anomaly_title(const Anomaly& anomaly, const IsolationReport& report) {
-  std::string name = fmt::format("{} ({})", to_string(anomaly.kind), meaning_of(anomaly.kind));
+  std::string name = fmt::format("{} ({})", to_string(anomaly.kind), meaning_of(anomaly));
   if (!report.is_demanded) return name;
   return fmt::format("{}, which {} {}", name, to_string(report.promised),
-                     forbids(report.promised, anomaly.kind) ? "forbids" : "allows");
+                     forbids(report.promised, anomaly) ? "forbids" : "allows");
 }
 
 std::string tell_transactions(const IsolationReport& report) {
@@ -124,7 +124,7 @@ std::string isolation_json(const IsolationReport& report) {
     for (const auto& [dependency, key] : anomaly.cycle)
       cycle.push_back({{"dependency", to_string(dependency)}, {"key", key}});
     anomalies.push_back({{"name", to_string(anomaly.kind)},
-                         {"forbidden", report.is_demanded ? forbids(report.promised, anomaly.kind)
+                         {"forbidden", report.is_demanded ? forbids(report.promised, anomaly)
                                                           : anomaly.kind == check::AnomalyKind::garbage_read},
                          {"transactions", std::move(transactions)},
                          {"cycle", std::move(cycle)},

@@ -34,6 +34,17 @@ Promise judge_order(const check::Measured& m) {
   return {.seen = Seen::held, .why = counted(keys, "key", "keys")};
 }
 
+// A level with real-time order may still allow anomalies, such as write skew.
+Promise judge_promised_order(const check::Measured& m) {
+  const check::IsolationReport& txns = m.isolation;
+  if (txns.anomalies.empty() || !has_real_time(txns.promised) || txns.violation() != nullptr) return judge_order(m);
+  check::Measured rest = m;
+  rest.isolation.anomalies.clear();
+  Promise order = judge_order(rest);
+  if (order.seen == Seen::held) order.why = fmt::format("as {}", to_string(txns.promised));
+  return order;
+}
+
 Promise judge_session(std::uint64_t broken, std::uint64_t judged) {
   if (judged == 0) return {.seen = Seen::not_shown, .why = "no read could be checked"};
   return {.seen = broken == 0 ? Seen::held : Seen::broken,
@@ -117,7 +128,7 @@ Promises judge_promises(const check::Row& row, const Costs& costs, const experim
   const bool is_ordered =
       is_made("linearizable", (row.mode == Mode::cp || (spec != nullptr && spec->atomic)) && row.must_be_linearizable);
 
-  const Promise order = judge_order(row.measured);
+  const Promise order = judge_promised_order(row.measured);
   Promise back{.why = "not checked"}, own = back;
   if (order.seen == Seen::held) {  // it includes both
     back = own = {.seen = Seen::held, .why = "implied by linearizability"};
@@ -138,8 +149,7 @@ Promises judge_promises(const check::Row& row, const Costs& costs, const experim
     if (promise.seen == Seen::held && !row.measured.sufficiency.is_enough()) promise = {.why = "too little evidence"};
   }
   const check::IsolationReport& txns = row.measured.isolation;
-  const bool is_strict = txns.is_demanded && txns.promised == check::Isolation::strict_serializable;
-  promises[0].is_made = is_ordered && (txns.transactions == 0 || is_strict);
+  promises[0].is_made = is_ordered && (txns.transactions == 0 || (txns.is_demanded && has_real_time(txns.promised)));
   promises[1].is_made = promises[2].is_made = is_ordered || (row.mode == Mode::ap && experiment.tokens);
   promises[3].is_made = row.store.empty();
   promises[4].is_made = is_made("durable", row.must_keep_writes);

@@ -91,6 +91,25 @@ Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std
   return {.experiment = std::move(adapted), .recipe = recipe};
 }
 
+// Transactions have no register's order, so a level that must be linearizable owes them its
+// isolation in real-time order. Like that of a register, this order must survive the faults.
+void demand_real_time(Plan& plan) {
+  for (std::size_t i = 0; i < plan.experiment.keyspaces.size(); ++i) {
+    check::Demands& demands = plan.experiment.demands.at(plan.experiment.keyspaces[i].name);
+    if (demands.not_linearizable != check::Violation::forbidden) continue;
+    if (auto& isolation = plan.recipe->levels[i].isolation) isolation = check::with_real_time(*isolation);
+    if (demands.anomalies == check::Violation::promised) demands.anomalies = check::Violation::forbidden;
+  }
+}
+
+// Reads the file's expectations, and makes the run test all that is then demanded.
+Result<void> apply_expectations(const Experiment& experiment, const std::vector<std::string>& levels, Plan& plan) {
+  TRY(experiment::read_level_demands(experiment, levels, plan.experiment.demands));
+  if (!plan.recipe) return {};
+  demand_real_time(plan);
+  return {};
+}
+
 std::vector<std::string> level_names(const std::vector<Recipe>& recipes) {
   std::vector<std::string> names;
   for (const Recipe& recipe : recipes) {
@@ -158,7 +177,7 @@ Result<std::vector<Plan>> make_plans(const Experiment& experiment) {
     if (std::ranges::count(plans, plan.name(), &Plan::name) > 1)
       return rift::fail(Code::invalid, fmt::format("two stores are called '{}'; remove or rename one", plan.name()));
   }
-  for (Plan& plan : plans) TRY(experiment::read_level_demands(experiment, level_names(known), plan.experiment.demands));
+  for (Plan& plan : plans) TRY(apply_expectations(experiment, level_names(known), plan));
   return plans;
 }
 
@@ -198,7 +217,7 @@ Result<Plan> plan_redis_keyspace(const Experiment& experiment, const experiment:
   }
   const Recipe redis = TRY(find_recipe("redis"));
   Plan plan = plan_levels(part, TRY(variants_of(redis, {})).front(), {name});
-  TRY(experiment::read_level_demands(experiment, {}, plan.experiment.demands));
+  TRY(apply_expectations(experiment, {}, plan));
   const auto cp = std::ranges::find(first.results.rows, Mode::cp, &check::Row::mode);
   for (const experiment::Leader& leader : first.leaders) {
     if (cp != first.results.rows.end() && leader.keyspace == cp->keyspace && leader.at <= first.timeline.cut)

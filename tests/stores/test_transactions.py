@@ -5,12 +5,13 @@ from __future__ import annotations
 import collections
 import json
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
-from runs import RECIPES, Run, running
+from runs import BUILD, RECIPES, Run, running
 
 SHARDED = 'nodes = 3\nlength = "10s"\n[[keyspace]]\nname = "bank"\npartitions = 4\n'
 KILL = '[[step]]\nat = "1s"\nfor = "8s"\nkill = "leader"\n'
@@ -86,6 +87,50 @@ def test_a_toy_that_drops_appends_fails_at_the_weakest_isolation(tmp_path: Path,
     recipe.write_text(recipe.read_text().replace("promises = []", 'promises = ["durable"], isolation = "read-committed"'))
     row = Run(tmp_path, written(tmp_path, f'nodes = 3\nlength = "2s"\n{TXN}writes = 1'), str(recipe)).rows["plain"]
     assert (row["verdict"], anomalies(row)) == ("FAIL", {"lost-append"})
+
+
+# One process has the data. A transaction without an append sees it as it was ten commits ago.
+LAGGING_CLIENT = """
+import threading, rift_client
+lock, states = threading.Lock(), [{}] * 10
+class Client:
+    def status(self, request): return {"ready": True}
+    def dump(self, request): return states[-1]
+    def read(self, request): return states[-1].get(request.key)
+    def write(self, request):
+        with lock: states.append({**states[-1], request.key: request.value})
+    def txn(self, request):
+        with lock:
+            appends = any(step[0] == "append" for step in request.steps)
+            data = dict(states[-1 if appends else -10])
+            for step in request.steps:
+                if step[0] == "r": step[2] = data.get(step[1], "").split()
+                else: data[step[1]] = (data.get(step[1], "") + " " + step[2]).strip()
+            if appends: states.append(data)
+        return request.steps
+rift_client.serve(Client())
+"""
+
+
+@pytest.mark.parametrize("isolation, checked", [
+    ("serializable", "strict-serializable"),
+    ("snapshot-isolation", "strong-snapshot-isolation"),
+    ("read-committed", "strong-read-committed"),
+])
+def test_a_linearizable_toy_with_stale_transactions_fails(tmp_path: Path, isolation: str, checked: str) -> None:
+    (tmp_path / "client.py").write_text(LAGGING_CLIENT)
+    (tmp_path / "recipe.toml").write_text(f"""title = "Lagging"
+        version = "echo 1"
+        ports = ["unused"]
+        start = ["exec sleep 600"]
+        client = 'exec "{sys.executable}" "$RECIPE/client.py"'
+        level = [{{name = "main", promises = ["linearizable"], isolation = "{isolation}"}}]""")
+    pause = '[[step]]\nat = "1s"\nfor = "100ms"\npause = "n1"\n'
+    experiment = written(tmp_path, f'nodes = 1\nlength = "4s"\n{TXN}keys = 4\nrate = 50\n{pause}')
+    row = Run(tmp_path, experiment, str(tmp_path / "recipe.toml")).rows["main"]
+    assert (row["verdict"], row["isolation"]["promised"]) == ("FAIL", checked)
+    again = subprocess.run([BUILD / "rift", "check", tmp_path / "out/history.jsonl"], capture_output=True, text=True)
+    assert again.returncode == 4 and f"(stale read), which {checked} forbids" in again.stdout
 
 
 @pytest.mark.parametrize("experiment", ["transactions", "transactions-redis"])

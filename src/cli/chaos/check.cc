@@ -247,7 +247,8 @@ void add_check(CLI::App& app, Context& context) {
       ->check(CLI::IsMember({"cp", "ap"}));
   verb->add_option("--isolation", options->isolation,
                    "What the store promises for transactions (default: as the history notes, or strict-serializable)")
-      ->check(CLI::IsMember({"strict-serializable", "serializable", "snapshot-isolation", "read-committed"}));
+      ->check(CLI::IsMember({"strict-serializable", "serializable", "snapshot-isolation", "read-committed",
+                             "strong-snapshot-isolation", "strong-read-committed"}));
   verb->add_option("--as", options->as, "Convert the history for another checker instead of checking it: porcupine")
       ->check(CLI::IsMember({"porcupine"}));
   verb->add_flag("--in-order", options->is_in_order, "The lines are in the order of their events; ignore their times");

@@ -76,6 +76,40 @@ TEST(Isolation, NamesEachAnomaly) {
     EXPECT_EQ(anomalies_in(text), names) << text;
 }
 
+std::string violation_in(std::string_view text, Isolation level) {
+  const IsolationReport report = check_isolation(transactions_in(text), "", {.promised = with_real_time(level)});
+  return report.violation() == nullptr ? "" : std::string(meaning_of(*report.violation()));
+}
+
+constexpr const char* write_skew = "a= b+1, b= a+1, a=1 b=1";
+
+TEST(Isolation, RealTimeOrderForbidsStaleReadsAtEveryLevel) {
+  for (const Isolation level : {Isolation::serializable, Isolation::snapshot_isolation, Isolation::read_committed}) {
+    EXPECT_EQ(violation_in("@0 x+1, @2 x=", level), "stale read");
+    EXPECT_EQ(violation_in("info x+1, @0 x=1, @2 x=", level), "stale read");
+    EXPECT_EQ(violation_in("@0 x+1, @2 x+2, x=21", level), "writes against real time");
+    EXPECT_EQ(violation_in("@0 x+1, @1 x=", level), "");
+  }
+}
+
+TEST(Isolation, StrongSnapshotIsolationAllowsOnlyWriteSkew) {
+  const Isolation level = Isolation::snapshot_isolation;
+  EXPECT_EQ(violation_in(write_skew, level), "");
+  EXPECT_EQ(violation_in("@0 x+1, @2 y=, y+1 x=", level), "");
+  EXPECT_EQ(violation_in("@0 x+1, @2 y=, y+1, y=1 x=", level), "long fork through real time");
+  EXPECT_EQ(violation_in(fmt::format("{}, @0 x+1, @2 x=", write_skew), level), "stale read");
+}
+
+TEST(Isolation, StrongReadCommittedAllowsReadSkewButFindsAStaleReadBehindIt) {
+  const Isolation level = Isolation::read_committed;
+  const std::string slow_reader = "@0 x+1, @2 y+1, x= y=1";
+  EXPECT_EQ(anomalies_in(slow_reader), "G-single-realtime/3");
+  EXPECT_EQ(violation_in(slow_reader, level), "");
+  EXPECT_EQ(violation_in(slow_reader + ", a+1 b+1, b=1 c+1, @4 c=1, @6 a=", level), "stale read");
+  EXPECT_EQ(violation_in("x+1 y+1, x= y=1", level), "");
+  EXPECT_EQ(violation_in("@0 x+1 y+1, @2 x= y=1", level), "stale read");
+}
+
 TEST(Isolation, OrdersAppendsThatNobodyRead) {
   EXPECT_EQ(anomalies_in("x= y+1, y= x+1"), "G2/2");
   EXPECT_EQ(anomalies_in("x= x+1 y=1, x+2 y+1"), "G-single/2");

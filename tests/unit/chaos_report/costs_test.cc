@@ -124,6 +124,17 @@ TEST(Promises, TellWhatHeldAndWhatWasOnlyAllowedToBreak) {
             "not promised broken, not promised held, not promised broken, held, not promised broken, ");
 }
 
+TEST(Promises, RealTimeOrderOfSnapshotsSurvivesWriteSkewButNoLongFork) {
+  for (const auto kind : {check::AnomalyKind::g2, check::AnomalyKind::g_nonadjacent_realtime}) {
+    experiment::Outcome outcome = example_outcome();
+    outcome.results.rows[0].measured.isolation = {
+        .promised = check::Isolation::strong_snapshot_isolation, .transactions = 9, .anomalies = {{.kind = kind}}};
+    const Promise order = make_story(example_experiment(), outcome).promises[0].front();
+    EXPECT_TRUE(order.is_made);
+    EXPECT_EQ(order.seen, kind == check::AnomalyKind::g2 ? Seen::held : Seen::broken);
+  }
+}
+
 TEST(Words, RoundsAvailabilityDown) {
   EXPECT_EQ(percent(0.99999), "99.9 %");
   EXPECT_EQ(percent(1), "100 %");

@@ -37,6 +37,14 @@ TEST(StorePlan, LevelsHaveExpectationsOfTheirOwn) {
   EXPECT_THAT(plans_of("store = 'etcd, etcd'").error().detail, HasSubstr("two stores"));
 }
 
+TEST(StorePlan, ALinearizableLevelOwesItsTransactionsRealTimeOrder) {
+  const std::string txn = "store = 'postgres'\nload = [{workload = 'txn'}]\n";
+  EXPECT_THAT(explain(MUST(plans_of(txn)).front()), HasSubstr("isolation: snapshot-isolation"));
+  const Plan plan = MUST(plans_of(txn + "expect.repeatable-read = {wrong_order = 'never', lost = 'any'}")).front();
+  EXPECT_THAT(explain(plan), HasSubstr("isolation: strong-snapshot-isolation"));
+  EXPECT_EQ(plan.experiment.demands.at("repeatable-read").anomalies, Violation::forbidden);
+}
+
 TEST(StorePlan, EachCombinationOfSettingsIsAVariant) {
   const std::string both = "store = 'rift,redis'\n[set]\n";
   const auto plans = MUST(plans_of(both + "down_after = '2s, 30s'\nmin_replicas = 1"));
