@@ -37,7 +37,8 @@ Result<void> LoadOptions::validate() const {
     if (clients.accounts == 1 || clients.accounts > txn_gets_max)
       return fail(Code::invalid, "'accounts' must be between 2 and 1024");
     if (clients.timeout <= Duration::zero()) return fail(Code::invalid, "the timeout must be positive");
-    if (!is_share(clients.write_share) || !is_share(clients.cas_share) || !is_share(clients.new_key_share))
+    if (!is_share(clients.write_share) || !is_share(clients.cas_share) || !is_share(clients.new_key_share) ||
+        !is_share(clients.write_once_share))
       return fail(Code::invalid, "a share must be between 0 and 1");
     if (clients.new_key_period < Duration::zero()) return fail(Code::invalid, "new_key_period is negative");
   }

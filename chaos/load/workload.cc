@@ -32,6 +32,13 @@ constexpr Entry entries[] = {
 
 constexpr std::size_t new_keys_read_max = 16;  // a client reads only its latest ones
 
+// The value is never padded: a dump must hold all of these keys.
+Action write_once(const Clients& clients, const Client& client) {
+  caller::Operation request = request_of(clients, Verb::put, fmt::format("once:{}.{}", client.id, client.sequence));
+  request.value = Bytes(fmt::format("c{}-{}", client.id, client.sequence));
+  return single(clients, client, std::move(request));
+}
+
 caller::Operation register_write(const Clients& clients, const Client& client, const std::string& key) {
   caller::Operation request = request_of(clients, Verb::put, key);
   request.value = Bytes(fmt::format("{:v<{}}", fmt::format("c{}-{}", client.id, client.sequence), clients.value_size));
@@ -61,6 +68,7 @@ Action draw_new_register(const Clients& clients, Client& client, Time scheduled)
 }
 
 Action draw_action(Workload workload, const Clients& clients, Client& client, Time scheduled, bool is_still) {
+  if (clients.write_once_share > 0 && client.rng.chance(clients.write_once_share)) return write_once(clients, client);
   switch (workload) {
     case Workload::reg:
     case Workload::cas:
@@ -119,6 +127,27 @@ const std::vector<Workload>& all_workloads() {
     return list;
   }();
   return all;
+}
+
+bool may_hide_losses(Workload workload, const Clients& clients) {
+  switch (workload) {
+    case Workload::reg:
+    case Workload::cas:
+      return clients.new_key_share == 0 || clients.new_key_period > Duration::zero();
+    case Workload::cart:
+    case Workload::append:
+    case Workload::shopper:
+    case Workload::txn:
+      return false;
+    case Workload::counter:  // in ap, its clients overwrite each other
+    case Workload::stock:
+    case Workload::wallet:
+    case Workload::lock:
+    case Workload::session:
+    case Workload::deletion:
+      return true;
+  }
+  return true;
 }
 
 caller::Operation request_of(const Clients& clients, Verb verb, const std::string& key) {

@@ -80,7 +80,13 @@ struct Clients {
   Duration max_staleness{};      // of reads in a cp keyspace, in place of their level; 0: none
   std::uint32_t accounts = 0;    // of a wallet across partitions; 0: four in one partition
   TxnForm txn_form = TxnForm::compares;
+  // In any workload, this share of the operations gives way to a write of a key that nobody uses
+  // again.
+  double write_once_share = 0;
 };
+// Whether the final state may be right although the store has lost acknowledged writes, because
+// the workload replaces or removes what it wrote.
+bool may_hide_losses(Workload workload, const Clients& clients);
 
 struct Client {
   std::uint64_t id = 0;

@@ -17,6 +17,10 @@ namespace {
 
 using experiment::Experiment;
 
+// Of a load's writes. Each key may cost a final read on every node, so their number is limited too.
+constexpr double write_once_share_max = 0.2;
+constexpr double write_once_keys_max = 1000;
+
 // A store owes what its level promises, and nothing about time.
 void demand_promises(const StoreLevel& level, check::Demands& demands) {
   const auto rule = [&](const char* promise) {
@@ -102,11 +106,25 @@ void demand_real_time(Plan& plan) {
   }
 }
 
+// Another store has no versions, so only a write that nothing replaces can prove a loss.
+void add_write_once_keys(Experiment& experiment) {
+  const auto forbids_losses = [](const auto& it) { return it.second.lost == check::Violation::forbidden; };
+  if (std::ranges::none_of(experiment.demands, forbids_losses)) return;
+  for (experiment::LoadPlan& load : experiment.loads) {
+    if (!load::may_hide_losses(load.workload, load.shape)) continue;
+    const double clients = experiment.nodes * load.clients + load.roaming;
+    const double operations = clients * load.rate * to_seconds(load.lasts.value_or(experiment.length));
+    load.shape.write_once_share =
+        std::min(load.shape.write_share * write_once_share_max, write_once_keys_max / operations);
+  }
+}
+
 // Reads the file's expectations, and makes the run test all that is then demanded.
 Result<void> apply_expectations(const Experiment& experiment, const std::vector<std::string>& levels, Plan& plan) {
   TRY(experiment::read_level_demands(experiment, levels, plan.experiment.demands));
   if (!plan.recipe) return {};
   demand_real_time(plan);
+  add_write_once_keys(plan.experiment);
   return {};
 }
 
@@ -193,6 +211,11 @@ std::string explain(const Plan& plan) {
     if (level.isolation && std::ranges::any_of(plan.experiment.loads, is_txn_load))
       text += fmt::format("           isolation: {}\n", to_string(*level.isolation));
   }
+  const auto writes_once = [](const experiment::LoadPlan& load) {
+    return load.has_workload && load.shape.write_once_share > 0;
+  };
+  if (std::ranges::any_of(plan.experiment.loads, writes_once))
+    text += "losses     the clients also write keys that nothing overwrites, so that a loss shows\n";
   for (const experiment::Step& step : plan.experiment.steps) {
     if (const std::string why = why_not_on_stores(step); !why.empty())
       text += fmt::format("skipped    {}: {}\n", report::printable(step.text), why);

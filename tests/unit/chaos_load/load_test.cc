@@ -118,6 +118,23 @@ TEST(Load, OfUniqueWritesReadsOnlyWhatItWrote) {
   }
 }
 
+TEST(Load, WritesSomeKeysOnceInEverySecondOfEveryWorkload) {
+  for (const Workload workload : all_workloads()) {
+    LoadOptions options = story();
+    options.workload = workload;
+    options.keyspaces = {clients("bank")};
+    options.keyspaces[0].write_once_share = 0.1;
+    std::set<std::string> keys;
+    std::set<std::int64_t> times;
+    for (const Operation& op : run(options)) {
+      if (!op.key.view().starts_with("once:")) continue;
+      EXPECT_TRUE(history::is_done_write(op) && keys.insert(op.key.str()).second) << op.key.view();
+      times.insert(op.scheduled.time_since_epoch() / seconds(1));
+    }
+    EXPECT_EQ(times.size(), 10U) << to_string(workload);
+  }
+}
+
 TEST(Load, LetsThoseWhoWriteAtOnceRaceForOneKey) {
   LoadOptions options = story();
   options.length = seconds(35);

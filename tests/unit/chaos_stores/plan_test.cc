@@ -45,6 +45,20 @@ TEST(StorePlan, ALinearizableLevelOwesItsTransactionsRealTimeOrder) {
   EXPECT_EQ(plan.experiment.demands.at("repeatable-read").anomalies, Violation::forbidden);
 }
 
+TEST(StorePlan, AddsALimitedNumberOfWriteOnceKeysWhereALossIsForbidden) {
+  const auto share = [](const std::string& store, const std::string& load, const std::string& rest = "") {
+    const std::string text = "nodes = 5\nstore = '" + store + "'\nload = [{" + load + "}]\n" + rest;
+    return MUST(plans_of(text)).front().experiment.loads.front().shape.write_once_share;
+  };
+  for (const std::string workload : {"register", "cas", "session", "delete", "lock", "stock", "counter"})
+    EXPECT_DOUBLE_EQ(share("etcd", "workload = '" + workload + "'"), 0.1) << workload;
+  EXPECT_DOUBLE_EQ(share("etcd", "rate = 10", "length = '1000s'"), 0.01);
+  EXPECT_DOUBLE_EQ(share("redis", "", "expect.redis.lost = 'never'"), 0.1);
+  for (const char* load : {"workload = 'cart'", "new_keys = 0.2", "writes = 0"})
+    EXPECT_EQ(share("etcd", load), 0) << load;
+  for (const char* store : {"rift", "redis"}) EXPECT_EQ(share(store, ""), 0) << store;
+}
+
 TEST(StorePlan, EachCombinationOfSettingsIsAVariant) {
   const std::string both = "store = 'rift,redis'\n[set]\n";
   const auto plans = MUST(plans_of(both + "down_after = '2s, 30s'\nmin_replicas = 1"));
