@@ -4,6 +4,7 @@
 #include <set>
 
 #include "chaos/check/incomplete.h"
+#include "chaos/check/lasting_writes.h"
 #include "chaos/check/stale_values.h"
 #include "history/txn.h"
 
@@ -46,6 +47,7 @@ void uncover_reset_counters(const Evidence& evidence, Measured& m) {
 
 void measure_end(const Evidence& evidence, const FinalState& end, Measured& m) {
   const auto& operations = evidence.operations;
+  m.may_hide_losses = may_hide_losses(evidence, m.linearizability.answer);
   m.elements = find_lost_elements(operations, evidence.keyspace, end);
   m.counters = find_miscounts(operations, evidence.keyspace, end);
   if (!evidence.merge.empty()) {  // a version does not tell which writes are there

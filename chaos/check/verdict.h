@@ -99,10 +99,11 @@ struct Measured {
   bool has_final_state = false;
   // If false, `losses` and `lost` of an ap keyspace are empty because its ledgers are unknown.
   bool has_ledger = false;
-  std::vector<Loss> losses;  // ap: what the ledgers tell
-  LostReport lost;           // acknowledged writes that are lost, in either mode
-  LostReport vanished;       // ap: gone, although the keyspace promises to keep them
-  LostReport zombies;        // ap
+  bool may_hide_losses = false;  // see lasting_writes.h
+  std::vector<Loss> losses;      // ap: what the ledgers tell
+  LostReport lost;               // acknowledged writes that are lost, in either mode
+  LostReport vanished;           // ap: gone, although the keyspace promises to keep them
+  LostReport zombies;            // ap
   LostElements elements;
   Miscounts counters;
   JobsReport jobs;
