@@ -52,17 +52,23 @@ Promise judge_session(std::uint64_t broken, std::uint64_t judged) {
                              : fmt::format("{} of {}", grouped(broken), counted(judged, "read", "reads"))};
 }
 
-Promise judge_durability(const check::Row& row, const Costs& costs) {
+// `has_plain_increments`: clients read a counter and write it back, without a condition.
+Promise judge_durability(const check::Row& row, const Costs& costs, bool has_plain_increments) {
   const check::Measured& m = row.measured;
   if (!costs.toll) return {.seen = Seen::not_shown, .why = "not checked"};
   // A level that promises durability answers only for what it has dropped itself.
-  const std::uint64_t excused = std::ranges::count(row.promises, "durable") > 0 ? costs.toll->overwritten : 0;
+  const bool is_durable = std::ranges::count(row.promises, "durable") > 0;
+  const std::uint64_t excused = is_durable ? costs.toll->overwritten : 0;
   if (costs.toll->total() > excused)
     return {.seen = Seen::broken, .why = counted(costs.toll->total() - excused, "write", "writes") + " lost"};
+  if (m.counters.lost > 0 && is_durable && has_plain_increments)
+    return {.seen = Seen::not_shown,
+            .why = "clients may have overwritten " + counted(m.counters.lost, "increment", "increments")};
   if (m.counters.lost > 0)
     return {.seen = Seen::broken, .why = counted(m.counters.lost, "increment", "increments") + " lost"};
   // The read that lacked such an item was stale, or the store had dropped the item.
   if (excused > 0) return {.seen = Seen::not_shown, .why = "clients overwrote " + counted(excused, "item", "items")};
+  if (m.may_hide_losses) return {.seen = Seen::not_shown, .why = "all writes before a fault were later replaced"};
   return {.seen = Seen::held, .why = "no loss found"};
 }
 
@@ -144,7 +150,7 @@ Promises judge_promises(const check::Row& row, const Costs& costs, const experim
     own = judge_session(row.sessions.unread_writes, row.sessions.judged);
   }
   Promises promises{order, back, own, judge_agreement(row.measured, !experiment.steps.empty()),
-                    judge_durability(row, costs)};
+                    judge_durability(row, costs, spec != nullptr && spec->mode == Mode::ap)};
   for (Promise& promise : promises) {
     if (promise.seen == Seen::held && !row.measured.sufficiency.is_enough()) promise = {.why = "too little evidence"};
   }

@@ -124,6 +124,12 @@ TEST(Promises, TellWhatHeldAndWhatWasOnlyAllowedToBreak) {
             "not promised broken, not promised held, not promised broken, held, not promised broken, ");
 }
 
+TEST(Promises, DurabilityIsNotShownIfLaterWritesMayHideALoss) {
+  experiment::Outcome outcome = example_outcome();
+  outcome.results.rows[0].measured.may_hide_losses = true;
+  EXPECT_EQ(make_story(example_experiment(), outcome).promises[0].back().seen, Seen::not_shown);
+}
+
 TEST(Promises, RealTimeOrderOfSnapshotsSurvivesWriteSkewButNoLongFork) {
   for (const auto kind : {check::AnomalyKind::g2, check::AnomalyKind::g_nonadjacent_realtime}) {
     experiment::Outcome outcome = example_outcome();
