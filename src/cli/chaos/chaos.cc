@@ -11,6 +11,8 @@
 #include "chaos/experiment/built_in.h"
 #include "chaos/stores/plan.h"
 #include "cli/chaos/chaos_doctor.h"
+#include "cli/chaos/chaos_example.h"
+#include "cli/chaos/chaos_install.h"
 #include "cli/chaos/chaos_matrix.h"
 #include "cli/chaos/chaos_run.h"
 #include "cli/chaos/search_runs.h"
@@ -172,6 +174,8 @@ void add_chaos(CLI::App& app, Context& context) {
   make->add_option("--from", *from, "Copy this experiment instead (rift chaos list)");
   make->footer("Example:  rift chaos new mine.toml");
   make->callback([&context, path, from] { context.exit = make_new(context, *path, *from); });
+  add_example(*chaos, context);
+  add_install(*chaos, context);
 
   CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults and stores are available on this machine");
   examine->footer("Example:  rift chaos doctor");

@@ -155,7 +155,8 @@ Exit doctor(const Context& context, const std::vector<std::string>& stores) {
   }
   if (is_text) print_networks(why_not_packets);
   json installed = json::array();
-  if (is_text) write_out("\nother stores (network faults, kill, pause, restart)\n");
+  if (is_text)
+    write_out("\nother stores (network faults, kill, pause, restart), in {}\n", chaos::stores::stores_dir().string());
   for (const Need& store : *examined) {
     is_fit &= stores.empty() || store.advice.empty();
     if (is_text)

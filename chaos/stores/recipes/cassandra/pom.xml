@@ -1,4 +1,4 @@
-<!-- scripts/stores copies Cassandra and its dependencies from this list. -->
+<!-- install.sh copies Cassandra and its dependencies from this list. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>riftkv</groupId>
