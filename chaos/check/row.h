@@ -193,6 +193,7 @@ struct ApplicationVerdict {
   std::vector<std::string> reasons{};  // one sentence each; at least one
   std::string command{};               // the check; empty if there is none
   std::string output{};                // the end of what it or a failed program printed; any bytes
+  bool has_check_run = false;
 };
 
 struct Results {

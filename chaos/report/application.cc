@@ -39,7 +39,7 @@ std::string indented_lines(std::string text) {
 }
 
 std::string prompted_command(const check::ApplicationVerdict& application) {
-  return application.command.empty() ? "" : fmt::format("$ {}", shortened(application.command, transcript_bytes_max));
+  return !application.has_check_run ? "" : fmt::format("$ {}", shortened(application.command, transcript_bytes_max));
 }
 
 }  // namespace

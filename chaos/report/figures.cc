@@ -38,10 +38,11 @@ std::string outcomes_figure(const check::OutcomeCounts& counts) {
   return counts.total() == 0 ? "-" : fmt::format("{}/{}/{}", counts.ok, counts.not_done, counts.unknown);
 }
 
-std::string first_success_figure(const Measured& m) {
+std::string first_success_figure(const check::Row& row) {
+  const Measured& m = row.measured;
   const check::SideAvailability& side = m.majority.outcomes.total() > 0 ? m.majority : m.roaming;
   if (side.first_success) return in_seconds(*side.first_success);
-  return side.outcomes.total() == 0 ? "-" : "never";
+  return side.outcomes.total() == 0 ? "-" : row.healed.available > 0 ? "after its end" : "never";
 }
 
 class Figures {
@@ -102,7 +103,7 @@ class Figures {
     });
     add_if_any(story_.was_split() && is_cut(story_.injected.front()) ? "first success after the cut"
                                                                      : "first success after the fault",
-               [](const Row& row) { return first_success_figure(row.measured); });
+               first_success_figure);
     if (story_.is_of_other_store())
       add_if_any("longest write outage, majority", [](const Row& row) { return write_outage_figure(row.measured); });
   }
