@@ -2,10 +2,9 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import random
-import time
 
+from riftkv._clock import monotonic, sleep, within
 from riftkv._values import Retry
 
 SCOUT_WAIT_MAX = 0.1
@@ -32,7 +31,7 @@ class BackOff:
         return not self._last
 
     async def wait(self, call: object, sent: int, retry: Retry, until: float) -> None:
-        now = time.monotonic()
+        now = monotonic()
         if not self._last or now - self._last > 2 * retry.back_off_max:
             self._since = now
         self._last = now
@@ -44,9 +43,8 @@ class BackOff:
         jitter = random.uniform(0.5, 1)
         woken = self._woken = self._woken or asyncio.Event()
         # No call is woken sooner than the scout asks, so waking causes no storm of copies.
-        await asyncio.sleep(min(jitter * min(ceiling, pace), until - now))
-        with contextlib.suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(woken.wait(), min(now + jitter * ceiling, until) - time.monotonic())
+        await sleep(min(jitter * min(ceiling, pace), until - now))
+        await within(min(now + jitter * ceiling, until) - monotonic(), woken.wait())
 
     def served(self) -> None:
         if self._last:

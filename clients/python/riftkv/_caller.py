@@ -11,11 +11,11 @@ import functools
 import math
 import secrets
 import threading
-import time
 from datetime import timedelta
 from typing import Callable, TypeVar
 
 from riftkv._back_off import BackOff
+from riftkv._clock import boot_time, monotonic
 from riftkv._copy import Copy, Waits
 from riftkv._direct import hand_over
 from riftkv._errors import ConditionFailed, Failure, NotDone, Unknown
@@ -44,11 +44,6 @@ ELSEWHERE = {"level_unreachable", "disk_full", "clock_skewed", "token_not_met"}
 ABSENT = {"unreachable", "disconnected", "not_ready", "timeout"}
 GONE = {"unreachable", "disconnected", "leadership_lost"}
 PROMPT_COPIES = 3  # one through a follower, one to the dead leader, and one more
-
-
-def boot_time() -> float:
-    """Counts the time for which the machine was suspended too, where the system can tell."""
-    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
 
 
 class _Lane:
@@ -102,7 +97,7 @@ def failure_of(reply: kv.Reply, key: bytes = b"") -> Failure:
 def _copy_of(operation: kv.Operation, nodes: Nodes, address: str, is_write: bool, until: float, rounds: int = 0) -> Copy:
     operation.map_epoch = nodes.epoch
     data = operation.SerializeToString()
-    due = time.monotonic() + ATTEMPT_TIMEOUT * (1 + rounds) + len(data) / SLOW_LINE_BYTES_PER_SECOND
+    due = monotonic() + ATTEMPT_TIMEOUT * (1 + rounds) + len(data) / SLOW_LINE_BYTES_PER_SECOND
     return Copy(address, operation, data, is_write, until, due if due < until else until)
 
 
@@ -149,7 +144,7 @@ class _Attempts:
                 address = self._route.next(address, self._unable.union(copy.address for copy in self._open))
                 copy = self._new_copy(address, until)
                 if self._caller.is_on_loop():
-                    self._caller.sender.send(copy, self._verb, time.monotonic())
+                    self._caller.sender.send(copy, self._verb, monotonic())
                 elif (last := await self._send_directly(copy)) is not None:
                     return last
                 if (last := await self._follow(copy)) is not None:
@@ -170,7 +165,7 @@ class _Attempts:
         last = await self._take(copy.address, copy.due)
         if last is None and not self._unable and not self._open and self._may_send(copy.until) and not self._is_failing_over():
             end = copy.until - 2 * REFUSAL_TIME  # one pause is cut short, for a last copy
-            await self._back_off.wait(self, self._sent, self._retry, end if time.monotonic() < end else end + REFUSAL_TIME)
+            await self._back_off.wait(self, self._sent, self._retry, end if monotonic() < end else end + REFUSAL_TIME)
         return last
 
     async def _wait_while_node_lives(self, copy: Copy) -> None:
@@ -181,12 +176,12 @@ class _Attempts:
             await self._caller.waits.for_any(self._open, copy.due)
             if not is_waiting() or self._nodes.is_closed or await self._nodes.probe(copy.address, PROBE_TIMEOUT) is not None:
                 return
-            copy.due = min(time.monotonic() + ATTEMPT_TIMEOUT, copy.until)
+            copy.due = min(monotonic() + ATTEMPT_TIMEOUT, copy.until)
 
     def _may_send(self, until: float) -> bool:
         is_used_up = 0 < self._retry.attempts_max <= self._sent or (self._open and not self._is_repeatable)
         needed = REFUSAL_TIME if self._sent else 0
-        return not is_used_up and not self._nodes.is_closed and until - time.monotonic() > needed
+        return not is_used_up and not self._nodes.is_closed and until - monotonic() > needed
 
     def _new_copy(self, address: str, until: float) -> Copy:
         rounds = min(self._sent // len(self._route.addresses()), 3) if self._open else 0
@@ -208,7 +203,7 @@ class _Attempts:
         is_unsent = reply is None and not self._caller.is_on_loop()
         await self._caller.move_to_loop()
         if is_unsent:
-            self._caller.sender.send(copy, self._verb, time.monotonic())
+            self._caller.sender.send(copy, self._verb, monotonic())
         return None
 
     def _is_failing_over(self) -> bool:
@@ -236,14 +231,14 @@ class _Attempts:
                 return None
         last = self._judge(*answer)
         if last is None and self._open and asked:
-            until = min(time.monotonic() + self._retry.back_off_min + REFUSAL_TIME, self._open[0].until)
-            while time.monotonic() < until and any(copy.reply is None for copy in self._open):
+            until = min(monotonic() + self._retry.back_off_min + REFUSAL_TIME, self._open[0].until)
+            while monotonic() < until and any(copy.reply is None for copy in self._open):
                 await self._caller.waits.for_any(self._open, until)
             return self._judge(*answer) if (answer := self._pop_answer()) else None
         return last
 
     async def _take_last(self, until: float) -> kv.Reply | None:
-        if time.monotonic() < until:
+        if monotonic() < until:
             return await self._take(None, until)
         for copy in self._open:
             if copy.expire:
@@ -328,7 +323,7 @@ class Caller:
     def until(self, deadline: float | None) -> float:
         if isinstance(deadline, timedelta):
             raise TypeError("a deadline must be a number of seconds; use total_seconds()")
-        return time.monotonic() + min(self.deadline if deadline is None else deadline, BUDGET_MAX)
+        return monotonic() + min(self.deadline if deadline is None else deadline, BUDGET_MAX)
 
     async def call(self, operation: kv.Operation, make: Callable[[kv.Reply], T], deadline: float | None = None,
                    retry: Retry | None = None, sure: bool = False) -> T:
@@ -337,7 +332,7 @@ class Caller:
             raise closing()
         if operation.ByteSize() > MESSAGE_BYTES_MAX // 2:
             raise NotDone("too_large", f"the request is {operation.ByteSize()} bytes long", "values are limited to 1 MiB")
-        begun, born = time.monotonic(), boot_time()
+        begun, born = monotonic(), boot_time()
         end = self.until(BUDGET_MAX if sure and deadline is None else deadline)
         until = min(self.until(None), (begun + end) / 2) if sure else end
         keyspace = self.nodes.keyspaces.get(operation.keyspace)
@@ -363,7 +358,7 @@ class Caller:
                 self._history.end(operation, recorded, last)
         if lane and reply.code == "unsupported" and await self._is_replaced(keyspace, until):
             operation.ClearField("op")
-            return await self.call(operation, make, end - time.monotonic(), retry, sure)
+            return await self.call(operation, make, end - monotonic(), retry, sure)
         # A lane whose write is in doubt is not used again, so the nodes keep that answer. Nor is one that
         # an ap counter has taken for a request id, in a keyspace that has replaced the cp one.
         if lane and reply.outcome in (kv.OUTCOME_DONE, kv.OUTCOME_NOT_DONE) and not reply.version.hlc:
@@ -373,7 +368,7 @@ class Caller:
     async def _attempt(self, keyspace: admin.Keyspace, operation: kv.Operation, verb: str, retry: Retry,
                        until: float) -> kv.Reply:
         """Most operations are done with their first copy. They need no route, and no account of their attempts."""
-        nodes, name, now = self.nodes, keyspace.name, time.monotonic()
+        nodes, name, now = self.nodes, keyspace.name, monotonic()
         if nodes.has_region or nodes.is_closed or now >= until or not self.is_on_loop():
             return await _Attempts(self, keyspace, operation, retry).run(until)
         copy = _copy_of(operation, nodes, nodes.favourite(name), verb not in READS, until)
@@ -433,7 +428,7 @@ class Caller:
             left = born + BUDGET_MAX - boot_time()
             reply = refusal("dedup_expired", "the write is too old to retry safely")
             if left > 0:
-                reply = await _Attempts(self, keyspace, write, Retry(), True).run(min(until, time.monotonic() + left))
+                reply = await _Attempts(self, keyspace, write, Retry(), True).run(min(until, monotonic() + left))
         else:
             question = kv.Operation(keyspace=write.keyspace, key=write.key, partition=write.partition, op=write.op,
                                     level=kv.LEVEL_MAJORITY, resolve=kv.ResolveOperation())

@@ -4,9 +4,9 @@ from __future__ import annotations
 import asyncio
 import functools
 import math
-import time
 from typing import Callable
 
+from riftkv._clock import Timer
 from riftkv.v1 import kv_pb2 as kv
 
 TICK = 0.004  # waits that end within this time share a timer
@@ -63,19 +63,18 @@ class Waits:
     """The tasks of one client that wait for answers. A timer for each would cost more than its request."""
 
     def __init__(self) -> None:
-        self._ticks: dict[int, tuple[asyncio.TimerHandle, set[asyncio.Future[None]]]] = {}
+        self._ticks: dict[int, tuple[Timer, set[asyncio.Future[None]]]] = {}
 
     async def for_any(self, copies: list[Copy], until: float) -> None:
         """Returns at the next answer to one of the copies, or at `until`."""
-        loop = asyncio.get_running_loop()
-        waiter = loop.create_future()
+        waiter = asyncio.get_running_loop().create_future()
         for copy in copies:
             copy.waiter = waiter
         if until == math.inf:
             return await waiter
         tick = math.ceil(until / TICK)
         if tick not in self._ticks:
-            self._ticks[tick] = loop.call_later(tick * TICK - time.monotonic(), self._ring, tick), set()
+            self._ticks[tick] = Timer(tick * TICK, functools.partial(self._ring, tick)), set()
         timer, waiters = entry = self._ticks[tick]
         waiters.add(waiter)
         try:

@@ -13,6 +13,7 @@ from typing import Any, Sequence
 
 import grpc
 
+from riftkv._clock import monotonic, wall_time
 from riftkv._errors import NotDone
 
 NODE_NAME = "riftkv"  # in the certificate of every node, whatever its address
@@ -34,7 +35,7 @@ def _has_expired(pem: bytes) -> bool:
             dates = re.search(rb"\x30\x1e\x17\x0d\d{12}Z\x17\x0d(\d{12})Z", binascii.a2b_base64(body))
             # Dates from 2050 on have another form.
             ends.append(dates[1].decode() if dates else "99")
-    return bool(ends) and max(ends) <= time.strftime("%y%m%d%H%M%S", time.gmtime())
+    return bool(ends) and max(ends) <= time.strftime("%y%m%d%H%M%S", time.gmtime(wall_time()))
 
 
 def _read_folder(folder: Path) -> list[bytes]:
@@ -73,7 +74,7 @@ class Credentials:
         self._token = "".join(letter for letter in token if " " < letter <= "~")
         self._tls = None
         self._files: list[bytes] = []
-        self._read_at = time.monotonic()
+        self._read_at = monotonic()
         tls = tls or environment.get("RIFT_TLS")
         self._folder = Path(tls).absolute() if tls else None
         if self._folder:
@@ -88,13 +89,13 @@ class Credentials:
         return True
 
     def is_reload_due(self) -> bool:
-        return self._folder is not None and time.monotonic() >= self._read_at + REREAD_AFTER
+        return self._folder is not None and monotonic() >= self._read_at + REREAD_AFTER
 
     def reload(self) -> bool:
         """Whether the files were renewed. A channel keeps the files with which it was made."""
         if self._folder is None or not self.is_reload_due():
             return False
-        self._read_at = time.monotonic()
+        self._read_at = monotonic()
         try:
             return self._load(self._folder)
         except NotDone:  # a renewal may be half done

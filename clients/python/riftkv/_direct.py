@@ -1,12 +1,12 @@
 """How a blocking call sends its first copy without the event loop. The main thread runs none of this."""
 from __future__ import annotations
 
-import time
 import types
 from typing import Generator
 
 import grpc
 
+from riftkv._clock import GrpcTimeout, monotonic
 from riftkv._copy import Copy, tagged
 from riftkv._nodes import EXECUTE, Nodes, closing, is_connected, refusal, reply_of
 from riftkv.v1 import kv_pb2 as kv
@@ -52,7 +52,8 @@ class Line:
             if self._nodes.is_closed:
                 return refusal(closing().code, closing().why)
             request = tagged(OPERATION_TAG, len(copy.data)) + copy.data
-            return kv.ExecuteResponse.FromString(self._execute(request, copy.until - time.monotonic(), self._metadata)).reply
+            timeout = GrpcTimeout(copy.until - monotonic())
+            return kv.ExecuteResponse.FromString(self._execute(request, timeout, self._metadata)).reply
         except grpc.RpcError as error:
             return reply_of(copy.address, error, copy.is_write)
         except Exception as error:  # such as that of a closed channel

@@ -14,11 +14,11 @@ import json
 import os
 import secrets
 import sys
-import time
 import weakref
 from pathlib import Path
 from typing import Any
 
+from riftkv._clock import monotonic_ns
 from riftkv._errors import NotDone
 from riftkv._nodes import Nodes, refusal
 from riftkv._values import to_level
@@ -120,7 +120,7 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
     is_refused = reply.outcome == kv.OUTCOME_NOT_DONE and reply.code not in MAY_HAVE_EFFECT
     kind, outcome = ("ok", "done") if is_done else ("fail", "not_done") if is_refused else ("info", "unknown")
     line: Line = {name: asked[name] for name in ("process", "f", "value", "ks", "node", "base") if name in asked}
-    line.update(time=time.monotonic_ns(), type=kind, outcome=outcome, code=reply.code)
+    line.update(time=monotonic_ns(), type=kind, outcome=outcome, code=reply.code)
     found = _found(reply)
     has_failed = reply.code == "condition_failed"
     version = _version(reply.version) if is_done or has_failed else ""
@@ -164,7 +164,7 @@ class _File:
             return next(self._numbers)
 
     def note(self, what: str) -> None:
-        self.write([{"time": time.monotonic_ns(), "process": "nemesis", "type": "info", "f": what, "value": []}])
+        self.write([{"time": monotonic_ns(), "process": "nemesis", "type": "info", "f": what, "value": []}])
 
     def write(self, lines: list[Line]) -> None:
         data = "".join(json.dumps(line, separators=(",", ":")) + "\n" for line in lines).encode()
@@ -196,7 +196,7 @@ class History:
         """Records the call. If this returns any lines, pass them to end()."""
         if not self._file:
             return []
-        now = time.monotonic_ns()
+        now = monotonic_ns()
         common: Line = {"time": now, "type": "invoke", "ks": operation.keyspace, "node": self._node, "side": "none",
                         "level": LEVELS[operation.level], "sess": self._session, "seq": 0, "scheduled": now}
         if operation.max_staleness_ms:

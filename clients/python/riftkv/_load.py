@@ -3,9 +3,9 @@ from __future__ import annotations
 
 import asyncio
 import sys
-import time
 from typing import Awaitable, Callable
 
+from riftkv._clock import monotonic
 from riftkv._errors import Failure, NotDone, Unknown
 
 IN_FLIGHT = 64
@@ -25,12 +25,12 @@ class _Line:
 
     def __init__(self, total: int) -> None:
         self._total = total
-        self._due = time.monotonic() + QUIET_FOR if sys.stderr and sys.stderr.isatty() else float("inf")
+        self._due = monotonic() + QUIET_FOR if sys.stderr and sys.stderr.isatty() else float("inf")
         self._is_shown = False
 
     def __call__(self, ended: int) -> None:
-        if time.monotonic() >= self._due or (self._is_shown and ended == self._total):
-            self._due = time.monotonic() + REDRAW_AFTER
+        if monotonic() >= self._due or (self._is_shown and ended == self._total):
+            self._due = monotonic() + REDRAW_AFTER
             self._is_shown = True
             end = "\n" if ended == self._total else ""
             print(f"\rriftkv: {ended:,} of {self._total:,} pairs", end=end, file=sys.stderr, flush=True)
@@ -51,7 +51,7 @@ async def load(pairs: list[tuple[bytes, bytes]], put: Callable[[bytes, bytes], A
         nonlocal ended, active
         await places.acquire()
         for index, (key, value) in waiting:
-            began = time.monotonic()
+            began = monotonic()
             try:
                 await put(key, value)
             except Failure as failure:
@@ -59,7 +59,7 @@ async def load(pairs: list[tuple[bytes, bytes]], put: Callable[[bytes, bytes], A
                 await asyncio.sleep(0)  # a refusal may come without any wait
             ended += 1
             tell(ended)
-            is_quick = index not in unwritten and time.monotonic() - began < min(QUICK, deadline * QUICK_SHARE)
+            is_quick = index not in unwritten and monotonic() - began < min(QUICK, deadline * QUICK_SHARE)
             if is_quick and active < most and ended % 2:
                 active += 1
                 places.release()

@@ -5,9 +5,9 @@ import asyncio
 import contextlib
 import os
 import secrets
-import time
 
-from riftkv._caller import Caller, boot_time, failure_of
+from riftkv._caller import Caller, failure_of
+from riftkv._clock import boot_time, monotonic, sleep
 from riftkv._errors import ConditionFailed, Failure
 from riftkv._values import to_ms
 from riftkv.v1 import kv_pb2 as kv
@@ -34,14 +34,14 @@ class Lock:
         self.fence = 0
 
     async def _take(self, wait: float) -> None:
-        give_up = time.monotonic() + wait
+        give_up = monotonic() + wait
         while not self.fence:
             try:
                 self._held_until = await self._ask(None)
             except ConditionFailed:
-                if time.monotonic() >= give_up:
+                if monotonic() >= give_up:
                     raise
-                await asyncio.sleep(RETRY_INTERVAL)
+                await sleep(RETRY_INTERVAL)
         self._renewing = asyncio.ensure_future(self._renew())
 
     async def _ask(self, deadline: float | None) -> float:
@@ -59,7 +59,7 @@ class Lock:
 
     async def _renew(self) -> None:
         while not self.is_lost and not self._caller.nodes.is_closed:
-            await asyncio.sleep(max(min(self._lease / 3, (self._held_until - boot_time()) / 2), RETRY_INTERVAL / 10))
+            await sleep(max(min(self._lease / 3, (self._held_until - boot_time()) / 2), RETRY_INTERVAL / 10))
             try:
                 renewed = await self._ask(self._held_until - boot_time())
                 if not self.is_lost:  # once lost, it stays lost

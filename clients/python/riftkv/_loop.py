@@ -12,12 +12,13 @@ import contextvars
 import os
 import queue
 import threading
-import time
 from typing import Any, Callable, Coroutine, TypeVar
 
+from riftkv._clock import monotonic
 from riftkv._copy import Copy
 from riftkv._direct import Lines
 from riftkv._errors import NotDone, Unknown
+from riftkv._gevent import has_green_threads, new_event_loop, new_queue, own_event_loop
 from riftkv._nodes import closing, tell
 
 T = TypeVar("T")
@@ -68,12 +69,15 @@ class _Job:
 
 class Loop:
     def __init__(self) -> None:
-        self.events = asyncio.new_event_loop()
+        self.events = new_event_loop()
+        if isinstance(self.events, asyncio.BaseEventLoop):  # other loops do not ask the module `time`
+            setattr(self.events, "time", monotonic)
+        self._is_green = has_green_threads()
         self._process = os.getpid()
         self._jobs: set[_Job] = set()
         self._singles: set[_Job] = set()  # those that are one operation
         self._inbox: collections.deque[_Job] = collections.deque()
-        self._from_main: queue.SimpleQueue[tuple[contextvars.Context, _Job, Lines] | None] = queue.SimpleQueue()
+        self._from_main: queue.SimpleQueue[tuple[contextvars.Context, _Job, Lines] | None] = new_queue()
         self._line_in_use = threading.Lock()  # held while a copy may close its line; no thread waits for it
         # A thread waits in gRPC for this copy. The thread that removes the job continues it.
         self._parked: dict[_Job, Copy] = {}
@@ -90,13 +94,17 @@ class Loop:
             del context, job, lines  # they may keep the client from being collected
 
     def _serve(self) -> None:
+        with own_event_loop():
+            self._run_until_closed()
+
+    def _run_until_closed(self) -> None:
         while not self._is_stopped:
             # A callback has raised it, and the call that it belongs to raises it too.
             with contextlib.suppress(SystemExit, KeyboardInterrupt):
                 self.events.run_forever()
         try:
-            give_up = time.monotonic() + CLOSE_PATIENCE
-            while (self._jobs or asyncio.all_tasks(self.events)) and time.monotonic() < give_up:
+            give_up = monotonic() + CLOSE_PATIENCE
+            while (self._jobs or asyncio.all_tasks(self.events)) and monotonic() < give_up:
                 self.events.run_until_complete(asyncio.sleep(CLOSE_POLL))
             while tasks := asyncio.all_tasks(self.events):
                 for task in tasks:
@@ -116,7 +124,8 @@ class Loop:
             if refusal := self._refusal():
                 work.close()
                 raise refusal
-            if lines is None:
+            # A greenlet may be interrupted wherever it waits, as by gevent.Timeout. So none enters gRPC.
+            if lines is None or self._is_green:
                 self.post(job.start)
                 return job.result()
             self._singles.add(job)
@@ -140,6 +149,9 @@ class Loop:
             return NotDone("invalid", "a client cannot be used after fork()", "connect again in the child process")
         if self._is_closed:
             return closing()
+        if not self._is_green and has_green_threads():
+            return NotDone("invalid", "gevent has patched the threads of this client",
+                           "call gevent.monkey.patch_all() before connect(), or connect again")
         if threading.get_ident() == self.thread.ident:
             return NotDone("in_callback", "a callback cannot make a blocking call, because it runs on the client's thread")
         return None
@@ -187,7 +199,7 @@ class Loop:
         """Takes over a job whose node is silent. A timer for each job would wake this thread for each."""
         self._watch_timer = None
         for job, copy in self._parked.copy().items():
-            if (left := copy.due - time.monotonic()) > 0:
+            if (left := copy.due - monotonic()) > 0:
                 self._watch_soon(min(left, WATCH_PERIOD))
             elif self._parked.pop(job, None):
                 job.start()

@@ -11,14 +11,15 @@ import os
 import re
 import secrets
 import threading
-import time
 import weakref
 from typing import Any, Callable, Sequence
 
 import grpc
 
+from riftkv._clock import GrpcTimeout, monotonic, sleep
 from riftkv._credentials import Credentials
 from riftkv._errors import NotDone
+from riftkv._gevent import pollers, prepare_grpc
 from riftkv._retry import READS
 from riftkv.v1 import admin_pb2 as admin
 from riftkv.v1 import kv_pb2 as kv
@@ -171,6 +172,7 @@ class Nodes:
         self.on_new_map: Callable[[], None] = lambda: None
         self.is_closed = False
         _check_fork()
+        prepare_grpc()
         _process_of[self] = os.getpid()
 
     def addresses(self) -> list[str]:
@@ -198,7 +200,7 @@ class Nodes:
     def in_region(self, keyspace: admin.Keyspace, every: bool) -> list[str]:
         """The region's addresses, the best first. Without `every`, only those of replicas that work."""
         owners = {node for partition in keyspace.partitions for node in partition.owners}
-        now, favourite = time.monotonic(), self.favourite(keyspace.name)
+        now, favourite = monotonic(), self.favourite(keyspace.name)
         drawbacks = {}
         for member in self.map.members:
             if member.region == self.region and member.state != admin.MEMBER_STATE_LOST:
@@ -212,7 +214,7 @@ class Nodes:
         return known[(known.index(address) + 1) % len(known)] if address in known else known[0]
 
     def avoid(self, keyspace: str, address: str) -> None:
-        self._avoided_until[address] = time.monotonic() + AVOIDED_FOR
+        self._avoided_until[address] = monotonic() + AVOIDED_FOR
         if self.favourite(keyspace) == address:
             self._favourites[keyspace] = self.after(address)
 
@@ -233,14 +235,14 @@ class Nodes:
 
     def refresh_map(self) -> None:
         if self._refresh is None or self._refresh.done():
-            self._refresh = asyncio.ensure_future(self.try_fetch_map(time.monotonic() + 2 * MAP_PATIENCE))
+            self._refresh = asyncio.ensure_future(self.try_fetch_map(monotonic() + 2 * MAP_PATIENCE))
 
     def _leader(self, keyspace: str, receipt: kv.Receipt) -> str | None:
         if self.is_pinned or keyspace in self._partitioned or receipt.served_by != (leader := receipt.leader):
             return None
         address = self._address_of.get(leader, "")
         # Other nodes may reach a leader that this client does not.
-        return address if self._avoided_until.get(address, 0) < time.monotonic() else None
+        return address if self._avoided_until.get(address, 0) < monotonic() else None
 
     async def try_fetch_map(self, until: float) -> None:
         with contextlib.suppress(NotDone):
@@ -257,12 +259,12 @@ class Nodes:
     async def fetch_map(self, until: float) -> None:
         errors: dict[str, kv.Reply] = {}
         address, patience = self._last_heard, MAP_PATIENCE
-        while (left := until - time.monotonic()) > 0:
+        while (left := until - monotonic()) > 0:
             if address in errors:
-                await asyncio.sleep(min(MAP_RETRY, left))
+                await sleep(min(MAP_RETRY, left))
             try:
                 call = self.channel(address).unary_unary("/riftkv.v1.AdminService/Catalog", *_coders(admin.CatalogResponse))
-                asked = call.future(admin.CatalogRequest(), min(patience, left), self.credentials.metadata(address))
+                asked = call.future(admin.CatalogRequest(), GrpcTimeout(min(patience, left)), self.credentials.metadata(address))
                 fetched = await _ended(asked)
                 is_outdated = fetched.expelled and not self.is_pinned
                 why_not = "the cluster has expelled this node" if is_outdated else self._why_not(fetched.catalog)
@@ -320,15 +322,15 @@ class Nodes:
         """One copy of a request, by a call of its own. An error of gRPC is returned as a reply too."""
         is_write = operation.WhichOneof("verb") not in READS
         if is_write and not self.is_closed and not is_connected(self.channel(address)):
-            until = time.monotonic() + timeout
+            until = monotonic() + timeout
             if (unreachable := await self.probe(address, timeout if self.is_pinned else timeout / 2)) is not None:
                 return unreachable
-            timeout = until - time.monotonic()
+            timeout = until - monotonic()
         if self.is_closed:
             return refusal(closing().code, closing().why)
         call = self.channel(address).unary_unary(EXECUTE, *_coders(kv.ExecuteResponse))
         try:
-            asked = call.future(kv.ExecuteRequest(operation=operation), timeout, self.credentials.metadata(address))
+            asked = call.future(kv.ExecuteRequest(operation=operation), GrpcTimeout(timeout), self.credentials.metadata(address))
             reply: kv.Reply = (await _ended(asked)).reply
         except grpc.RpcError as error:
             return reply_of(address, error, is_write)
@@ -338,7 +340,7 @@ class Nodes:
         """Connects by a call that changes nothing. Returns a refusal if the node does not answer."""
         call = self.channel(address).unary_unary("/grpc.health.v1.Health/Check")
         try:
-            await _ended(call.future(b"", timeout, self.credentials.metadata(address)))
+            await _ended(call.future(b"", GrpcTimeout(timeout), self.credentials.metadata(address)))
         except grpc.RpcError as error:
             if error.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED):
                 return refusal("unreachable", reply_of(address, error).why)
@@ -352,16 +354,18 @@ class Nodes:
         if self.is_closed:
             raise closing()
         if self.credentials.reload():
-            while self._old_channels and time.monotonic() > self.renewed_at + CALLS_END_WITHIN:
+            while self._old_channels and monotonic() > self.renewed_at + CALLS_END_WITHIN:
                 self._old_channels.pop().close()
             self._old_channels += self._channels.values()
-            self._channels, self.renewed_at = {}, time.monotonic()
+            self._channels, self.renewed_at = {}, monotonic()
         if address not in self._channels:
             self._channels[address] = self.new_channel(address)
         return self._channels[address]
 
     def new_channel(self, address: str) -> Any:
-        return self.credentials.channel(address, self._options)
+        channel = self.credentials.channel(address, self._options)
+        pollers.make_room(channel)
+        return channel
 
     def close(self) -> None:
         self.is_closed = True

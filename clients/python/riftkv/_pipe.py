@@ -7,13 +7,14 @@ import itertools
 import os
 import queue
 import threading
-import time
 import weakref
 from typing import Any, Callable, Iterator
 
 import grpc
 
+from riftkv._clock import Timer, monotonic
 from riftkv._copy import Copy, tagged
+from riftkv._gevent import new_queue, pause_thread
 from riftkv._nodes import refusal, reply_of, tell
 from riftkv.v1 import kv_pb2 as kv
 
@@ -40,7 +41,7 @@ def _budget_ms(left: float) -> int:
 
 
 def _encode(batch: dict[int, Copy]) -> bytes:
-    parts, now = [kv.PipeRequest(ids=list(batch)).SerializeToString()], time.monotonic()
+    parts, now = [kv.PipeRequest(ids=list(batch)).SerializeToString()], monotonic()
     for copy in batch.values():
         budget = tagged(BUDGET_TAG, _budget_ms(copy.until - now))
         parts += tagged(OPERATIONS_TAG, len(copy.data) + len(budget)), copy.data, budget
@@ -69,8 +70,8 @@ class Pipe:
         self._open_bytes = 0
         self._is_overdue = False
         self._early_batch = EARLY_BATCH_MIN
-        self._wakes: queue.SimpleQueue[None] = queue.SimpleQueue()
-        self._threads: queue.SimpleQueue[threading.Thread] = queue.SimpleQueue()  # gRPC's writer and poller
+        self._wakes: queue.SimpleQueue[None] = new_queue()
+        self._threads: queue.SimpleQueue[threading.Thread] = new_queue()  # gRPC's writer and poller
         self._call = channel.stream_stream("/riftkv.v1.KvService/Pipe")(self._write(), metadata=metadata)
         self._reader = threading.Thread(target=self._read, name="riftkv-pipe", daemon=True)
         if not self._call.add_callback(self._note_thread):  # the call has failed already
@@ -82,13 +83,13 @@ class Pipe:
             raise
         _pipes.add(weakref.ref(self, _pipes.discard))
         # The tasks that are ready now may keep the reader from running for longer than that.
-        self.loop.call_soon(self.loop.call_later, OPEN_PATIENCE, self._stop_waiting)
+        self.loop.call_soon(lambda: Timer(monotonic() + OPEN_PATIENCE, self._stop_waiting))
 
     def offer(self, copy: Copy) -> bool:
         """Returns False if the copy must go another way."""
         if self._open_bytes + copy.size + OVERHEAD_BYTES > OPEN_BYTES_MAX:
             return False
-        if not self.is_accepted and (self._is_overdue or copy.until - time.monotonic() < 10 * OPEN_PATIENCE):
+        if not self.is_accepted and (self._is_overdue or copy.until - monotonic() < 10 * OPEN_PATIENCE):
             return False
         with self._lock:
             if self.has_ended:
@@ -106,7 +107,7 @@ class Pipe:
         """The node works on half of the requests while the loop makes the others. Otherwise they take turns."""
         self._early_batch = max(self._early_batch, len(self._sent) // 2)
         self._wakes.put(None)
-        time.sleep(YIELD_TIME)
+        pause_thread(YIELD_TIME)
 
     def end_if_idle(self) -> None:
         """From any thread."""
@@ -119,8 +120,8 @@ class Pipe:
     def join(self, until: float) -> None:
         """Waits for the threads of a stream that has ended. Call it once."""
         with contextlib.suppress(queue.Empty):
-            for thread in [self._reader, *(self._threads.get(timeout=max(until - time.monotonic(), 0)) for _ in range(2))]:
-                thread.join(until - time.monotonic())
+            for thread in [self._reader, *(self._threads.get(timeout=max(until - monotonic(), 0)) for _ in range(2))]:
+                thread.join(until - monotonic())
 
     def _note_thread(self) -> None:
         self._threads.put(threading.current_thread())
@@ -163,7 +164,7 @@ class Pipe:
     def _take_batch(self, ids: Iterator[int], number: int) -> dict[int, Copy]:
         batch: dict[int, Copy] = {}
         with self._lock:
-            size, now = 0, time.monotonic()
+            size, now = 0, monotonic()
             for copy in [] if self.has_ended else list(itertools.islice(self._unsent, BATCH_OPERATIONS_MAX)):
                 size += copy.size
                 if batch and size > BATCH_BYTES_MAX:
@@ -197,7 +198,7 @@ class Pipe:
 
     def _deliver(self, response: kv.PipeResponse, size: int) -> None:
         if response.ids and size > min(SMALL_BYTES_MAX * len(response.ids), REPLIES_BYTES_MAX):
-            self.bulky_at = time.monotonic()
+            self.bulky_at = monotonic()
         self._early_batch = max(EARLY_BATCH_MIN, len(self._sent) // 2, self._early_batch * 7 // 8)
         with self._lock:
             copies = [self._sent.pop(number, None) for number in response.ids]
@@ -231,7 +232,7 @@ _pipes: set[weakref.ref[Pipe]] = set()  # unlike a WeakSet, it is copied in one 
 
 def _end_idle_pipes() -> None:
     """To gRPC, an idle stream is an active call. A child that is forked during one may hang."""
-    pipes, until = [pipe for reference in _pipes.copy() if (pipe := reference())], time.monotonic() + FORK_PATIENCE
+    pipes, until = [pipe for reference in _pipes.copy() if (pipe := reference())], monotonic() + FORK_PATIENCE
     for pipe in pipes:
         pipe.end_if_idle()
     for pipe in pipes:

@@ -3,9 +3,9 @@ from __future__ import annotations
 
 import asyncio
 import collections
-import time
 from dataclasses import dataclass
 
+from riftkv._clock import monotonic
 from riftkv._copy import Copy
 from riftkv._nodes import Nodes, refusal
 from riftkv._pipe import OVERHEAD_BYTES, SMALL_BYTES_MAX, Pipe
@@ -76,9 +76,9 @@ class Sender:
 
     async def _execute(self, copy: Copy) -> None:
         try:
-            reply = await self._nodes.send(copy.address, copy.operation, copy.until - time.monotonic())
+            reply = await self._nodes.send(copy.address, copy.operation, copy.until - monotonic())
             if len(reply.value) > SMALL_BYTES_MAX:
-                self._ways[copy.address, copy.is_write].bulky_at = time.monotonic()
+                self._ways[copy.address, copy.is_write].bulky_at = monotonic()
             copy.answer(reply)
         except (Exception, asyncio.CancelledError) as error:  # such as a lack of threads; the operation must not wait for ever
             copy.answer(refusal("disconnected", f"{copy.address}: {error!r}", kv.OUTCOME_UNKNOWN))

@@ -4,9 +4,9 @@ from __future__ import annotations
 import asyncio
 import math
 import random
-import time
 from typing import AsyncIterator, Literal
 
+from riftkv._clock import monotonic, sleep, wait_for_future, within
 from riftkv._errors import NotDone
 from riftkv._nodes import Nodes, Stream, closing, refusal
 from riftkv._retry import may_pass
@@ -66,7 +66,7 @@ class Watch:
         NotDone ends the watch. `compacted` means that the history is gone: read the state again, and
         watch from now.
         """
-        until = time.monotonic() + wait
+        until = monotonic() + wait
         while (reply := await self._reply(until)) is not None:
             if changes := _changes(reply):
                 return Changes(changes, self.position)
@@ -83,7 +83,7 @@ class Watch:
         if self._ended:
             raise self._ended
         self._reading = reading = self._reading or asyncio.ensure_future(self._read())
-        await asyncio.wait([reading], timeout=None if until == math.inf else until - time.monotonic())
+        await wait_for_future(reading, until - monotonic())
         if self._ended:
             raise self._ended
         if not reading.done():
@@ -102,12 +102,10 @@ class Watch:
         """Returns the next answer, or the refusal that ends the watch."""
         while not self._nodes.is_closed:
             self._stream = self._stream or self._nodes.watch(self._address, self._operation())
-            try:
-                # A large answer on a slow line looks like silence, so the patience grows.
-                rounds = self._failures // len(self._nodes.addresses())
-                patience = (SILENCE_MAX if self.position else GREETING_PATIENCE) * (1 + min(rounds, 3))
-                reply = await asyncio.wait_for(self._stream.next(), patience)
-            except asyncio.TimeoutError:
+            # A large answer on a slow line looks like silence, so the patience grows.
+            rounds = self._failures // len(self._nodes.addresses())
+            patience = (SILENCE_MAX if self.position else GREETING_PATIENCE) * (1 + min(rounds, 3))
+            if (reply := await within(patience, self._stream.next())) is None:
                 reply = refusal("timeout", f"{self._address}: no response in time")
             if reply.outcome == kv.OUTCOME_DONE and not reply.results.next_key:
                 return refusal("unsupported", f"{self._address}: the node's version is too old to report watch positions")
@@ -120,7 +118,7 @@ class Watch:
             self._address = self._nodes.after(self._address)
             self._failures += 1
             self._last_failure = reply.why
-            await asyncio.sleep(random.uniform(0.5, 1) * min(BACK_OFF_MIN * 2 ** min(self._failures, 8), BACK_OFF_MAX))
+            await sleep(random.uniform(0.5, 1) * min(BACK_OFF_MIN * 2 ** min(self._failures, 8), BACK_OFF_MAX))
         return refusal(closing().code, closing().why)
 
     def _operation(self) -> kv.Operation:

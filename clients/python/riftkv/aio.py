@@ -25,10 +25,10 @@ from __future__ import annotations
 
 import os
 import re
-import time
 from typing import Any, AsyncIterator, Callable, Iterable, Mapping, Sequence, TypeVar
 
 from riftkv._caller import Caller, failure_of
+from riftkv._clock import monotonic
 from riftkv._credentials import Credentials
 from riftkv._discovery import local_endpoints
 from riftkv._errors import Failure, NotDone, Unknown
@@ -73,7 +73,7 @@ async def connect(endpoints: str | Sequence[str] | None = None, *, pinned: bool 
         raise NotDone("invalid", why)
     nodes = Nodes(addresses, pinned, Credentials(tls, token, is_local), region or os.environ.get("RIFT_REGION") or "")
     try:
-        await nodes.fetch_map(time.monotonic() + deadline)
+        await nodes.fetch_map(monotonic() + deadline)
         nodes.check_region()
         return Client(Caller(nodes, deadline, retry, read_own))
     except BaseException:

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, Iterable, Iterator
 
 from riftkv._blocking import Client, Keyspace, connect
+from riftkv._clock import monotonic, monotonic_ns
 from riftkv._values import Level
 from riftkv.testing._explain import UNRECORDED, explain
 
@@ -226,7 +227,7 @@ class Cluster:
         Its end is not recorded. Otherwise the verdict on a test that kills a node, starts it and
         then reads would depend on how long the start took.
         """
-        event = {"time": time.monotonic_ns(), "process": "nemesis", "type": "info", "f": fault, "value": [], "injected": True}
+        event = {"time": monotonic_ns(), "process": "nemesis", "type": "info", "f": fault, "value": [], "injected": True}
         with self.history.open("a", encoding="utf-8") as history:
             history.write(json.dumps(event) + "\n")
 
@@ -255,13 +256,13 @@ class Cluster:
         return {one["keyspace"]: one for one in json.loads(done.stdout)["keyspaces"]}
 
     def _poll_status(self, wait: float) -> Iterator[dict[str, Any]]:
-        until = time.monotonic() + wait
+        until = monotonic() + wait
         while True:
             done = self._run("status", "-o", "json")  # also has a report if no node responds
             if not done.stdout:
                 raise _failure(done)
             yield json.loads(done.stdout)
-            if time.monotonic() >= until:
+            if monotonic() >= until:
                 return
             time.sleep(POLL_PERIOD)
 
