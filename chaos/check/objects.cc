@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "chaos/check/jobs.h"
+#include "chaos/check/search_mixed.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -36,7 +37,7 @@ KeyFinding check_object(Model model, const ObjectKey& object) {
 }
 
 // Finds the write that gave a set, list or counter its first value. Returns false if the key was
-// written as a whole at another time: then the checkers cannot tell the order.
+// written as a whole at another time, or has a TTL: then check_object() cannot tell the order.
 bool find_opening(Model model, ObjectKey& object) {
   if (model != Model::set && model != Model::list && model != Model::counter) return true;
   Time first = Time::max();
@@ -55,7 +56,8 @@ bool find_opening(Model model, ObjectKey& object) {
   return object.opening == nullptr || object.opening->complete < first;
 }
 
-KeyFinding written_whole() {
+KeyFinding check_written_whole(Model model, const ObjectKey& object) {
+  if (model == Model::counter && is_mixed_counter(object.operations)) return search_mixed_counter(object);
   KeyFinding finding;
   finding.answer = Linearizable::inconclusive;
   finding.reason = "the key was also overwritten by a plain write, or has a TTL";
@@ -107,7 +109,7 @@ ObjectsReport check_objects(std::span<const Operation> operations, std::string_v
     for (const Operation& read : last) object.reads.push_back(&read);
     if (model == Model::expiring && !standstill) standstill = find_standstill(operations, keyspace);
     object.standstill = standstill.value_or(Duration());
-    KeyFinding finding = find_opening(model, object) ? check_object(model, object) : written_whole();
+    KeyFinding finding = find_opening(model, object) ? check_object(model, object) : check_written_whole(model, object);
     finding.key = object.key;
     forbid_different_ends(last, finding);
     if (finding.answer != Linearizable::yes) report.findings.push_back({model, std::move(finding)});

@@ -56,7 +56,10 @@ TEST(Counters, FollowRealTime) {
 TEST(Counters, BeginWithWhatWasWrittenBefore) {
   expect_yes(object_finding({write("10", {0, 1}), increment(11, {2, 3})}, left("11")));
   expect_no(object_finding({write("10", {0, 1}), increment(1, {2, 3})}), "less than an earlier value");
-  EXPECT_EQ(object_finding({increment(1, {0, 1}), write("10", {2, 3})}).answer, Linearizable::inconclusive);
+}
+
+TEST(Sets, AreUndecidedIfTheyAreOverwritten) {
+  EXPECT_EQ(object_finding({add("milk", {0, 1}), write("tea", {2, 3})}).answer, Linearizable::inconclusive);
 }
 
 TEST(Lists, HoldEachAppendedElementOnce) {

@@ -124,10 +124,10 @@ TEST_F(JudgedRun, IsInconclusiveIfTheLoadEndedBeforeTheCut) {
               AllOf(HasSubstr("INCONCLUSIVE"), HasSubstr("etcd shop: no request met the fault")));
 }
 
-TEST_F(JudgedRun, DoesNotCountACounterThatWasResetAsChecked) {
+TEST_F(JudgedRun, CountsACounterThatWasResetAsChecked) {
   record(NodeId(2), Kind::increment, "", 9000).amount = 1;
   record(NodeId(2), Kind::write, "0", 9100);
-  EXPECT_THAT(full_summary(judged("0")), HasSubstr("nothing was checked; not checked: 1 incr and 1 write."));
+  EXPECT_THAT(full_summary(judged("0")), testing::Not(HasSubstr("not checked")));
 }
 
 TEST_F(JudgedRun, NamesTheLossOfAnotherStoreWithoutRiftsTerms) {
