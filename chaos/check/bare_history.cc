@@ -10,6 +10,7 @@
 #include "chaos/check/nemesis.h"
 #include "chaos/check/overlap_notes.h"
 #include "chaos/check/stale_values.h"
+#include "history/ranges.h"
 #include "history/record.h"
 
 namespace rift::chaos::check {
@@ -223,6 +224,29 @@ std::vector<std::string> find_unjudged_reads(const History& history, const Keysp
   return list;
 }
 
+// Which keys the checks of a keyspace have left out, as a whole or in part.
+std::vector<std::string> find_unjudged_keys(const History& history, std::string_view keyspace) {
+  // A scan or a range delete is recorded under its first key, which need not exist.
+  const auto uses_key = [](const Operation* op) { return op->kind != Kind::other || is_unknown_write(op); };
+  const auto has_ttl = [](const Operation* op) { return op->ttl != Duration::zero(); };
+  const auto may_stay = [](const Operation* op) {
+    return history::is_part_of_range(*op) && op->outcome != Outcome::done;
+  };
+  std::uint64_t unsupported = 0, expiring = 0, in_ranges = 0;
+  for (const auto& [key, operations] : by_key(history.operations, keyspace)) {
+    const Model model = model_of(operations);
+    unsupported += model == Model::none && std::ranges::any_of(operations, uses_key) ? 1 : 0;
+    expiring += model == Model::counter && std::ranges::any_of(operations, has_ttl) ? 1 : 0;
+    in_ranges += std::ranges::any_of(operations, may_stay) ? 1 : 0;
+  }
+  std::vector<std::string> list;
+  if (unsupported > 0)
+    list.push_back(fmt::format("{} keys of types that no checker supports, such as sets and siblings", unsupported));
+  if (expiring > 0) list.emplace_back("whether counters outlive their TTL");
+  if (in_ranges > 0) list.emplace_back("whether keys in deleted ranges stay deleted");
+  return list;
+}
+
 std::vector<std::string> find_unchecked(const History& history, std::span<const KeyspaceVerdict> keyspaces) {
   std::vector<std::string> list = {
       "the cluster's final state: a lost write is detected only if a client reads its key later"};
@@ -230,16 +254,14 @@ std::vector<std::string> find_unchecked(const History& history, std::span<const 
   for (const Operation& op : history.operations) {
     if (op.kind == Kind::other) ++others[op.value ? op.value->str() : "unnamed"];
   }
-  if (others.erase(history::deleted_range) > 0) list.emplace_back("whether keys in deleted ranges stay deleted");
+  others.erase(history::deleted_range);
   for (const auto& [name, count] : others)
     list.push_back(fmt::format("{} operations of kind '{}', which no checker supports", count, name));
   std::uint64_t weak_reads = 0;
   for (const KeyspaceVerdict& one : keyspaces) {
     if (one.weak_reads > 0) weak_reads += one.weak_reads - count_reads(history, one, is_bounded_read);
     const std::string where = one.keyspace.empty() ? "" : one.keyspace + ": ";
-    if (const auto none = one.models.find(Model::none); none != one.models.end())
-      list.push_back(fmt::format("{}{} keys of types that no checker supports, such as sets and siblings", where,
-                                 none->second.keys));
+    for (const std::string& phrase : find_unjudged_keys(history, one.keyspace)) list.push_back(where + phrase);
     for (const std::string& phrase : find_unjudged_reads(history, one)) list.push_back(where + phrase);
     // If every key has an order, no read is stale.
     if (one.staleness.unjudged > 0 && !one.findings.empty())

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "chaos/check/model.h"
+#include "history/ranges.h"
 
 namespace rift::chaos::check {
 namespace {
@@ -54,11 +55,13 @@ bool may_be_mismatch(const Operation& op) {
   return has_condition && op.outcome == Outcome::not_done && op.code == Code::ok;
 }
 
+bool is_request(const Operation& op) { return op.kind != Kind::run && !history::is_part_of_range(op); }
+
 // Whether the response depends on what the key held.
 bool reveals_state(const Operation& op) {
   const bool always = op.kind == Kind::read || op.kind == Kind::cas || op.kind == Kind::buy || op.kind == Kind::lock ||
                       op.kind == Kind::run || (op.kind == Kind::txn && op.outcome == Outcome::done);
-  return is_answered(op) && (always || op.has_seen || op.expected.has_value());
+  return is_answered(op) && (always || op.has_seen || (op.expected.has_value() && is_request(op)));
 }
 
 // From when on the key is known to be written: a write was acknowledged, or a read has shown that
@@ -77,7 +80,8 @@ Time known_written_at(std::span<const Operation* const> operations) {
 void count_evidence(std::span<const Operation* const> of_key, bool has_final_state, EvidenceCount& count) {
   const Model model = model_of(of_key);
   if (model == Model::none) {
-    for (const Operation* op : of_key) count.unchecked += op->complete >= count.since && is_answered(*op) ? 1 : 0;
+    for (const Operation* op : of_key)
+      count.unchecked += op->complete >= count.since && is_answered(*op) && is_request(*op) ? 1 : 0;
     return;
   }
   // The others vanish by themselves, so the final state tells nothing about them.
@@ -91,7 +95,7 @@ void count_evidence(std::span<const Operation* const> of_key, bool has_final_sta
     // A fault can also destroy a write that was acknowledged before it.
     count.tests += is_test || (is_seen_at_end && is_done_write(*op)) ? 1 : 0;
     count.read_tests += is_test && op->kind == Kind::read ? 1 : 0;
-    if (!is_recent || op->kind == Kind::other || op->kind == Kind::run) continue;
+    if (!is_recent || op->kind == Kind::other || !is_request(*op)) continue;
     KindCount& kind = count.kinds[{op->kind, op->level}];
     if (may_be_mismatch(*op)) {
       ++(op->error.empty() ? kind.mismatches : kind.refusals);
@@ -256,7 +260,7 @@ Sufficiency find_sufficiency(std::span<const Operation> operations, std::string_
                              const SufficiencyOptions& options) {
   std::vector<const Operation*> requests;
   for (const Operation& op : operations) {
-    if (op.keyspace == keyspace && op.kind != Kind::run) requests.push_back(&op);
+    if (op.keyspace == keyspace && is_request(op)) requests.push_back(&op);
   }
   const ByKey keys = by_key(operations, keyspace);
   Sufficiency found{.missing = unmet_faults(options.faults, requests), .errors = {}};

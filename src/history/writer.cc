@@ -89,7 +89,7 @@ void HistoryWriter::invoked(const Operation& op) {
   json.key("seq").number(op.sequence);
   json.key("scheduled").number(count(op.scheduled));
   if (op.ttl != Duration::zero()) json.key("ttl").number(std::int64_t{op.ttl.count()});
-  if (op.kind == Kind::other && op.expected) json.key("base").string(*op.expected);
+  if ((op.kind == Kind::other || op.kind == Kind::erase) && op.expected) json.key("base").string(*op.expected);
   sink_(end(json));
 }
 

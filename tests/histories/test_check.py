@@ -201,3 +201,38 @@ def agreed_modes(experiment: str | Path, out: Path) -> list[str]:
         # Only the run sees the final state, so only it may find that something broke.
         assert judged[row["keyspace"]]["verdict"] in {row["verdict"], "PASS"}, judged
     return [judged[row["keyspace"]]["mode"] for row in rows]
+
+
+def with_range_delete(steps: str, **completion: Any) -> list[Event]:
+    """The step `clear` deletes the keys from "a" to "c", and ends as `completion` says."""
+    events = sequence(steps.replace("clear", 'other ["a","delete of a range"]'))
+    for event in events:
+        if event["f"] == "other":
+            event.update({"base": "c", **(completion if event["type"] == "ok" else {})})
+    return events
+
+
+WHOLE, STEP, UNKNOWN, REFUSAL = {"seen": 1}, {"code": "ok"}, {"type": "info"}, {"type": "fail"}
+TEN_KEYS = "".join(f'write ["a{number}",1]; ' for number in range(10))
+
+
+@pytest.mark.parametrize("steps, completion, verdict, is_named", [
+    (TEN_KEYS + 'clear; read ["a1",null]', WHOLE, PASS, False),
+    (TEN_KEYS + 'clear; read ["a1",null]', STEP, PASS, True),
+    (TEN_KEYS + 'clear; read ["a1",null]', UNKNOWN, PASS, True),
+    (TEN_KEYS + 'clear; read ["a1",null]', REFUSAL, FAIL, False),
+    ('write ["b",1]; clear; read ["b",1]', WHOLE, FAIL, False),
+    ('write ["b",1]; clear; read ["b",1]', STEP, PASS, True),
+    ('write ["b",1]; clear; read ["b",null]; read ["b",1]', STEP, FAIL, True),
+    ('clear; write ["b",1]; read ["b",null]', WHOLE, FAIL, False),
+    ('write ["c",1]; clear; read ["c",1]', WHOLE, PASS, False),
+    ('write ["c",1]; clear; read ["c",null]', WHOLE, FAIL, False),
+    ('incr ["b",1]; clear; incr ["b",1]; read ["b",1]', WHOLE, PASS, False),
+    ('incr ["b",1]; clear; incr ["b",1]; read ["b",2]', WHOLE, FAIL, False),
+    ('incr ["b",1]; clear; incr ["b",1]; read ["b",2]', STEP, PASS, True),
+    ('write ["b",1]; clear', WHOLE, INCONCLUSIVE, False)])
+def test_a_range_delete_is_checked_if_it_was_whole(tmp_path: Path, steps: str, completion: dict[str, Any], verdict: int,
+                                                   is_named: bool) -> None:
+    done = check(save(tmp_path / "history", with_range_delete(steps, **completion)))
+    assert done.returncode == verdict, done.stdout + done.stderr
+    assert ("stay deleted" in done.stdout) == is_named and "'delete' request" not in done.stdout, done.stdout

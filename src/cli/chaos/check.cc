@@ -28,7 +28,6 @@ namespace check = chaos::check;
 using check::KeyspaceVerdict;
 using check::Linearizable;
 using history::History;
-using history::Operation;
 using json = nlohmann::ordered_json;
 
 constexpr std::size_t findings_shown = 10;
@@ -101,10 +100,7 @@ Result<History> read_all(const CheckOptions& options, Format format) {
     for (const History& history : histories) std::ranges::copy(history.faults, std::back_inserter(whole.faults));
     std::ranges::stable_sort(whole.faults, {}, &history::FaultRecord::at);
   }
-  for (Operation& one : TRY(history::deletes_of_ranges(whole))) {
-    one.index = whole.operations.back().index + 1;
-    whole.operations.push_back(std::move(one));
-  }
+  TRY(history::expand_ranges(whole));
   return whole;
 }
 
