@@ -7,7 +7,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Iterator
+from typing import Callable, Iterator
 
 import pytest
 import redis
@@ -75,6 +75,56 @@ def test_the_cluster_takes_the_sdks_objects_and_names_what_it_cannot_do(single: 
     for fault in (single.kill, single.cut):
         with pytest.raises(ClusterError, match="there is no node 'n9'; the nodes are n1"):
             fault("n9")
+
+
+@pytest.mark.parametrize("partitions", [1, 4])
+def test_range_deletes_and_counters_that_are_reset_pass_the_assertion(single: Cluster, partitions: int) -> None:
+    bank = single.create_keyspace("bank", partitions=partitions)
+    bank.put_all({f"cart:{number}": "tea" for number in range(10)})
+    bank.add("cart:sum", 1)
+    bank.delete("cart:0")
+    assert bank.delete_range(riftkv.Range.prefix("cart:")) == 10
+    assert not any(bank.multi_get(["cart:0", "cart:1", "cart:sum"]))
+    bank.delete("cart:1")
+    assert bank.put_if_absent("cart:2", "milk") and bank.add("cart:sum", 1) == 1
+    for reset in (lambda: bank.put("n", "5"), lambda: bank.cas(bank.get("n"), "7"), lambda: bank.delete("n")):
+        bank.add("n", 1)
+        reset()
+    assert bank.add("n", 1) == 1
+    single.assert_linearizable()
+    assert single.not_checked == []
+
+    with bank.watch("hits") as watch:
+        bank.add("hits", 1, ttl=0.05)
+        next(change for changes in watch for change in changes.events if change.kind == "expired")
+    assert bank.add("hits", 1, ttl=60) == 1
+    single.assert_linearizable()
+    assert single.not_checked == ["bank: whether counters outlive their TTL"]
+
+
+@pytest.mark.parametrize("change, unrecorded", [
+    (lambda bank: bank.delete_range(riftkv.Range.all()), ["put", "n", "1"]),
+    (lambda bank: (bank.delete_range(riftkv.Range.all()), bank.add("n", 1)), ["del", "n"]),
+    (lambda bank: bank.put("n", "5"), ["put", "n", "1"]),
+    (lambda bank: bank.add("n", 1, ttl=600), ["del", "n"])], ids=["undeleted", "deleted_late", "overwritten", "expired_early"])
+def test_a_wrong_answer_after_such_a_change_fails_it(single: Cluster, change: Callable[[riftkv.Keyspace], object],
+                                                     unrecorded: list[str]) -> None:
+    bank = single.create_keyspace("bank")
+    bank.add("n", 1)
+    change(bank)
+    run(RIFT, *unrecorded, "--ks", "bank", "--deadline", "60s", env={"RIFT_ENDPOINTS": single.endpoints})
+    bank.get("n")
+    with pytest.raises(AssertionError, match=r'(?s)bank: FAIL\n.*operation \d+: read \["n"'):
+        single.assert_linearizable()
+
+
+def test_the_summary_names_what_a_passed_assertion_has_left_out() -> None:
+    with new_project() as project:
+        output = project.run("def test_scan(rift_cluster):\n    bank = rift_cluster.create_keyspace('bank')\n"
+                             "    bank.put('ann', '1'), bank.get('ann'), list(bank.scan('a'))\n"
+                             "    rift_cluster.assert_linearizable()\n")
+    assert "1 passed" in output and output.count("test_scan: ") == 1, output
+    assert "test_user.py::test_scan: 1 operations of kind 'scan'" in output, output
 
 
 def test_threads_and_subprocesses_are_recorded_but_redis_clients_are_not(single: Cluster) -> None:

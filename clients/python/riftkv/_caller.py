@@ -302,7 +302,7 @@ class Caller:
         self.back_offs: dict[str, BackOff] = collections.defaultdict(BackOff)
         self._idle_lanes: list[_Lane] = []
         self._read_own = ReadOwn() if read_own else None
-        self._history = History(nodes)
+        self.history = History(nodes)
         nodes.on_new_map = self._wake_all
 
     def _wake_all(self) -> None:
@@ -347,7 +347,8 @@ class Caller:
         verb = operation.WhichOneof("verb") or ""
         lane = self._take_lane(operation) if _has_id(keyspace, verb) and not operation.request_id else None
         mark = self._read_own.demand(keyspace, operation) if self._read_own else 0
-        recorded, last = self._history.begin(operation), None
+        # The steps of a range delete are recorded as one call.
+        recorded, last = self.history.begin(operation) if verb != "delete_range" else [], None
         try:
             reply = await self._attempt(keyspace, operation, verb, retry or self.retry, until)
             if sure and reply.outcome == kv.OUTCOME_UNKNOWN:
@@ -355,7 +356,7 @@ class Caller:
             last = reply
         finally:
             if recorded:
-                self._history.end(operation, recorded, last)
+                self.history.end(operation, recorded, last)
         if lane and reply.code == "unsupported" and await self._is_replaced(keyspace, until):
             operation.ClearField("op")
             return await self.call(operation, make, end - monotonic(), retry, sure)

@@ -71,7 +71,7 @@ def _asked(step: kv.Operation | kv.Step) -> Line:
     elif verb == "increment":
         line["value"][1] = message.delta
     elif verb == "delete_range":
-        # Keys that are no text are recorded in another order. Then the whole keyspace counts.
+        # Keys that are no text are recorded in another order. Then any key of the keyspace may be deleted.
         is_ordered = all(_key(bound) == _text(bound) for bound in (step.key, message.end))
         if is_ordered:
             line["base"] = _key(message.end)
@@ -136,6 +136,8 @@ def _completion(asked: Line, reply: kv.Reply) -> Line:
         line["seen"] = found
     if is_done and asked["f"] == "delete" and not version and not reply.found:  # nothing to delete
         line["seen"] = None
+    if is_done and "base" in asked:  # tells the checker that the whole range was deleted
+        line["seen"] = str(reply.results.deleted)
     return line
 
 

@@ -34,7 +34,7 @@ from riftkv._discovery import local_endpoints
 from riftkv._errors import Failure, NotDone, Unknown
 from riftkv._load import load
 from riftkv._lock import Lock
-from riftkv._nodes import Nodes, check_endpoint
+from riftkv._nodes import Nodes, check_endpoint, refusal
 from riftkv._txn import Builder, committed, integer, operation_of, unchanged
 from riftkv._values import Committed, Data, Deleted, Item, Level, Range, Receipt, Retry, Version, Written, to_bytes, to_ms
 from riftkv._watch import Watch
@@ -321,13 +321,29 @@ class Keyspace:
             raise TypeError("pass a Range, such as Range.prefix('cart:')")
         if keys == Range.prefix(""):
             raise NotDone("invalid", "an empty prefix would delete every key", "use Range.all() to delete all keys")
+        whole = self._operation(keys._first, level, delete_range=kv.DeleteRangeOperation(end=keys._end))
+        partitions = (await self._caller.nodes.keyspace(self.name, self._caller.until(deadline))).partitions
+        recorded, last = self._caller.history.begin(whole), None
+        try:
+            deleted = await self._delete_in_steps(whole, [one.id for one in partitions], deadline, retry, progress)
+            last = kv.Reply(code="ok", outcome=kv.OUTCOME_DONE, results={"deleted": deleted})
+            return deleted
+        except Failure as failure:
+            last = refusal(failure.code, failure.why, kv.OUTCOME_NOT_DONE if isinstance(failure, NotDone) else kv.OUTCOME_UNKNOWN)
+            raise
+        finally:
+            if recorded:
+                self._caller.history.end(whole, recorded, last)
+
+    async def _delete_in_steps(self, whole: kv.Operation, partitions: list[int], deadline: float | None,
+                               retry: Retry | None, progress: Callable[[int], None] | None) -> int:
         deleted = 0
         try:
-            for partition in (await self._caller.nodes.keyspace(self.name, self._caller.until(deadline))).partitions:
-                first: bytes | None = keys._first
+            for partition in partitions:
+                first: bytes | None = whole.key
                 while first is not None:
-                    operation = self._operation(first, level, delete_range=kv.DeleteRangeOperation(end=keys._end))
-                    operation.partition = partition.id
+                    operation = kv.Operation(keyspace=self.name, key=first, level=whole.level, partition=partition,
+                                             delete_range=whole.delete_range)
                     reply = await self._caller.call(operation, _if_done(b"", lambda reply, _: reply), deadline, retry)
                     deleted += reply.results.deleted
                     if progress:

@@ -22,6 +22,7 @@ CALL_DEADLINE = 30.0
 #: These requests are always faults. Others are if they have one of these amounts.
 FAULTS = {"cut", "kill", "pause", "stop", "restart", "power_loss", "reset"}
 AMOUNTS = ("ms", "jitter_ms", "share", "mbit")
+ALWAYS_UNCHECKED = "the cluster's final state"  # the guide says so, and no test needs the reminder
 
 
 class ClusterError(Exception):
@@ -40,6 +41,8 @@ class Cluster:
         self._clients: list[Client] = []
         self._keyspaces: set[str] = set()
         self._unchecked: set[str] = set()  # those of sets and siblings
+        #: What the last assert_linearizable() has left out, such as scans.
+        self.not_checked: list[str] = []
         #: The cluster directory, with the logs n1/log, n2/log, ...
         self.directory = home / "rift/default"
         #: The file in which clients record their calls.
@@ -157,12 +160,16 @@ class Cluster:
         """Raises AssertionError unless `rift check --mode cp` gives each keyspace a PASS.
 
         The default is every keyspace that create_keyspace() has made or a client has used.
+        Afterwards, `not_checked` names what a PASS does not cover.
         """
         __tracebackhide__ = True
         history = self.history.read_bytes().split(b"\n")[:-1]  # a client may be writing a line
-        judged = self._check(history)
+        report = self._check(history)
+        judged = {one["keyspace"]: one for one in report["keyspaces"]}
         problems: list[str] = []
         named = [one.name if isinstance(one, Keyspace) else one for one in keyspaces]
+        left_out = (ALWAYS_UNCHECKED, *(f"{name}: " for name in judged if named and name not in named))
+        self.not_checked = [phrase for phrase in report["not_checked"] if not phrase.startswith(left_out)]
         for name in named or sorted({*self._keyspaces, *judged}) or ["the cluster"]:
             if name in self._unchecked:
                 problems.append(f"{name}: sets and siblings cannot be checked. Pass the other keyspaces by name.")
@@ -247,13 +254,13 @@ class Cluster:
         return subprocess.run([self._program, *arguments], input=stdin, capture_output=True, env=variables, close_fds=False)
 
     def _check(self, history: list[bytes]) -> dict[str, Any]:
-        """Returns the checker's report on each keyspace, by name."""
+        """Returns the checker's report."""
         if all(json.loads(line)["process"] == "nemesis" for line in history):
-            return {}
+            return {"keyspaces": [], "not_checked": []}
         done = self._run("check", "--mode", "cp", "-o", "json", "-", stdin=b"\n".join([*history, b""]))
         if done.returncode not in (0, 2, 4):  # PASS, INCONCLUSIVE, FAIL
             raise _failure(done)
-        return {one["keyspace"]: one for one in json.loads(done.stdout)["keyspaces"]}
+        return json.loads(done.stdout)
 
     def _poll_status(self, wait: float) -> Iterator[dict[str, Any]]:
         until = monotonic() + wait

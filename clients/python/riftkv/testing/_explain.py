@@ -29,9 +29,7 @@ def explain(keyspace: dict[str, Any], history: list[bytes]) -> Iterator[str]:
 def _describe(lines: list[bytes]) -> str:
     """Describes the operation that the first line invokes."""
     events = map(json.loads, lines)
-    invoked = next(events, None)
-    if invoked is None:  # the checker numbers these after all others
-        return "part of a range delete"
+    invoked = next(events)
     ended = next((event for event in events if event["process"] == invoked["process"]), invoked)
     seen = f", saw {json.dumps(ended['seen'])}" if "seen" in ended else ""
     level = f" at {invoked['level'].upper()}" if invoked.get("level", "default") != "default" else ""
