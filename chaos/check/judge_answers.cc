@@ -59,6 +59,12 @@ std::vector<ObjectFinding> promised_objects(const Measured& measured, const Evid
   return findings;
 }
 
+bool has_locks_without_tokens(const Evidence& evidence) {
+  return std::ranges::any_of(evidence.operations, [&](const Operation& op) {
+    return op.keyspace == evidence.keyspace && op.kind == Kind::lock && op.outcome == Outcome::done && op.revision == 0;
+  });
+}
+
 void judge_isolation(Judgement& judgement, const IsolationReport& report, Violation rule) {
   judgement.add(Verdict::not_shown, rule == Violation::must_show && report.anomalies.empty(),
                 "anomalies of transactions: expected by the experiment, but not observed");
@@ -108,6 +114,9 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   judgement.need(broken == objects.size() || demands.objects == Violation::ignored,
                  "{} objects could not be checked: {}", objects.size() - broken,
                  objects.empty() ? "" : objects.back().finding.reason);
+  judgement.add(
+      Verdict::pass, !demands.are_locks_exclusive && has_locks_without_tokens(evidence),
+      "the locks were not checked: the level promises only that their fencing tokens grow, and they had none");
   judge_isolation(judgement, measured.isolation, demands.anomalies);
   judgement.violation(demands.elements_lost, measured.elements.lost.size(), "acknowledged elements lost");
   judgement.violation(demands.additions_lost, measured.counters.lost, "acknowledged increments lost");

@@ -146,7 +146,8 @@ check::ApplicationVerdict Application::run_check(const FaultSchedule& schedule) 
   const auto exit = has_check ? run_hook(CommandRole::check) : CommandExit();
   if (!exit) return {Verdict::error, {exit.error().detail}};
   const auto verdict = [&](Verdict kind, std::vector<std::string> reasons) {
-    return check::ApplicationVerdict{.verdict = kind, .reasons = std::move(reasons), .output = exit->output, .has_check_run = has_check};
+    return check::ApplicationVerdict{
+        .verdict = kind, .reasons = std::move(reasons), .output = exit->output, .has_check_run = has_check};
   };
   if (has_not_run(*exit)) return verdict(Verdict::error, {"the shell could not run the check"});
   if (exit->status == sigkill_status) return verdict(Verdict::error, {"the check was killed"});

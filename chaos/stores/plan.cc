@@ -100,7 +100,8 @@ Plan plan_levels(Experiment adapted, const Recipe& recipe, const std::vector<std
 void demand_real_time(Plan& plan) {
   for (std::size_t i = 0; i < plan.experiment.keyspaces.size(); ++i) {
     check::Demands& demands = plan.experiment.demands.at(plan.experiment.keyspaces[i].name);
-    if (demands.not_linearizable != check::Violation::forbidden) continue;
+    if (demands.not_linearizable != check::Violation::forbidden && demands.stale != check::Violation::forbidden)
+      continue;
     if (auto& isolation = plan.recipe->levels[i].isolation) isolation = check::with_real_time(*isolation);
     if (demands.anomalies == check::Violation::promised) demands.anomalies = check::Violation::forbidden;
   }

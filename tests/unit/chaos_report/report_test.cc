@@ -327,8 +327,11 @@ Story application_story(const std::string& output) {
   outcome.history = {};
   outcome.results.subject = {
       .store = "PostgreSQL", .version = "15.8", .failure_timeout = "20 s", .network = check::NetworkKind::packets};
-  outcome.results.application = {
-      .verdict = check::Verdict::fail, .reasons = {"the check exited with 1"}, .command = "./audit", .output = output};
+  outcome.results.application = {.verdict = check::Verdict::fail,
+                                 .reasons = {"the check exited with 1"},
+                                 .command = "./audit",
+                                 .output = output,
+                                 .has_check_run = true};
   for (check::LinkProof& link : outcome.injected[0].effect.links) link.packets = 2;
   outcome.claims = {{"sync", NodeId(1), at_ms(0), at_ms(9000)}, {"sync", NodeId(3), at_ms(12000), at_ms(35000)}};
   return make_story(example_experiment(), outcome);

@@ -34,12 +34,14 @@ TEST(Schedules, AimAtServicesAndAtRepliesInFlight) {
   const Draft calm = MUST(Draft::of(MUST(experiment::parse_experiment(shop_file, "e"))));
   std::map<std::string, int> during_slow_replies, all;
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
-    const auto one = MUST(MUST(with_drawn_faults(calm, {.seed = seed, .is_possible = [](const auto&) { return true; }})).parse());
+    const auto one =
+        MUST(MUST(with_drawn_faults(calm, {.seed = seed, .is_possible = [](const auto&) { return true; }})).parse());
     EXPECT_FALSE(has_hidden_step(one)) << one.source;
     const auto slow = std::ranges::find(one.steps, R"(delay = "all > c")", &experiment::Step::text);
     for (const experiment::Step& step : one.steps) {
       ++all[step.text];
-      if (slow != one.steps.end() && step.at > slow->at && step.at < one.end_of(*slow)) ++during_slow_replies[step.text];
+      if (slow != one.steps.end() && step.at > slow->at && step.at < one.end_of(*slow))
+        ++during_slow_replies[step.text];
     }
   }
   EXPECT_GE(during_slow_replies[R"(reset = "c / all")"], 20);
