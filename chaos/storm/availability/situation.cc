@@ -233,10 +233,10 @@ model::Replicas Situation::left_unfinished(const topology::Keyspace& keyspace,
   };
   if (!is_whole || (!is_new_group && 2 * std::ranges::count_if(earlier, votes) <= std::ssize(earlier)))
     left.others = earlier;
-  // A new replica gets its data from their leader, and needs a working disk for them.
+  // A new replica gets its data from their leader, once they have committed its addition.
   for (const NodeId id : partition.owners) {
     const auto is_near = [&](NodeId voter) {
-      return now.member(voter) != nullptr && model::are_linked(lasting, id, voter);
+      return now.member(voter) != nullptr && works(voter) && model::are_linked(lasting, id, voter);
     };
     if (!left.others.empty() && !holds(earlier, id) &&
         (!works(id) || 2 * std::ranges::count_if(earlier, is_near) <= std::ssize(earlier)))
