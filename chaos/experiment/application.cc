@@ -27,12 +27,12 @@ bool is_failure(const CommandExit& exit, const Experiment& experiment) {
 }
 
 // Names each service that was idle during a fault. The programs count as one more. A fault that
-// begins during others shares their evidence.
+// begins during another, or just after it, shares its evidence.
 std::vector<std::string> find_idle(const std::vector<Lane>& lanes, const std::vector<InjectedFault>& faults) {
   std::map<std::string, std::string> sentences;  // by service
   Time from{}, until = Time::min();
   for (const InjectedFault& one : faults) {
-    if (one.begin > until) from = one.begin - work_lead;
+    if (one.begin - work_lead > until) from = one.begin - work_lead;
     until = std::max(until, one.end);
     std::map<std::string, bool> has_worked;
     for (const Lane& lane : lanes) has_worked[lane.service] |= lane.has_worked(from, one.end);

@@ -67,11 +67,15 @@ const Form service_forms[] = {
 };
 constexpr double service_fault_share = 0.25;
 
-// An application spends only microseconds between a commit and its reply, or between two writes. So
-// a trap first slows the store's replies down, and then resets the connections or kills a service.
-constexpr double trap_share = 0.6;  // of the schedules
+// Random faults rarely meet the moment between a commit and its reply, or between two writes, and
+// rarely leave a replica behind while writes go on. Traps make these moments long. Consecutive seeds
+// take them in turn, so that a short search tries each.
+enum class Trap : std::uint8_t { none, lost_reply, crash, lagging_replica };
+constexpr Trap traps[] = {Trap::lost_reply, Trap::none, Trap::lagging_replica, Trap::crash};
 constexpr Duration trap_time = seconds(3);
 constexpr Duration trap_springs_after = seconds(2);
+constexpr Duration lag_time = seconds(4);  // of each node
+constexpr std::uint32_t lagging_nodes_max = 3;
 
 enum class Target : std::uint8_t { nodes, regions, service };
 
@@ -123,10 +127,11 @@ std::string step_text(Duration at, Duration lasts, std::string_view action, std:
                      details);
 }
 
-std::string draw_step(const Form& form, Target target, const experiment::Experiment& so_far, Rng& rng) {
+std::string draw_step(const Form& form, Target target, Duration not_before, const experiment::Experiment& so_far,
+                      Rng& rng) {
   const bool is_first = so_far.steps.empty();
   const Duration end = calm_from(so_far);
-  const Duration earliest = is_first ? fault_min : so_far.fault_begins() + time_grain;
+  const Duration earliest = is_first ? fault_min : std::max(so_far.fault_begins() + time_grain, not_before);
   const Duration at = draw_time(rng, earliest, is_first ? end / 3 : end - fault_min);
   const Duration lasts = draw_time(rng, fault_min, form.action == "reset" ? fault_min : end - at);
   const auto [one, other] = draw_targets(so_far, target, rng);
@@ -135,7 +140,9 @@ std::string draw_step(const Form& form, Target target, const experiment::Experim
 }
 
 // Returns nothing if the drawn form does not fit the cluster.
-std::vector<std::string> draw_single(const experiment::Experiment& so_far, const ScheduleOptions& options, Rng& rng) {
+std::vector<std::string> draw_single(const experiment::Experiment& so_far, Duration not_before,
+                                     const ScheduleOptions& options, Rng& rng) {
+  if (not_before + fault_min > calm_from(so_far)) return {};
   Target target = Target::nodes;
   if (so_far.geography.regions.size() > 1 && rng.chance(region_fault_share)) target = Target::regions;
   if (!so_far.services.empty() && rng.chance(service_fault_share)) target = Target::service;
@@ -144,16 +151,30 @@ std::vector<std::string> draw_single(const experiment::Experiment& so_far, const
   if (target == Target::service) choice = service_forms;
   const Form& form = choice[rng.below(choice.size())];
   if (so_far.nodes < form.nodes_min || std::ranges::count(options.faults, form.action) == 0) return {};
-  return {draw_step(form, target, so_far, rng)};
+  return {draw_step(form, target, not_before, so_far, rng)};
+}
+
+// Nobody knows which replica a commit does not wait for, so several nodes take turns.
+std::vector<std::string> draw_lags(const experiment::Experiment& so_far, Rng& rng) {
+  std::vector<std::string> steps;
+  const std::uint64_t first = rng.below(so_far.nodes);
+  for (Duration at = fault_min; at + lag_time <= calm_from(so_far); at += lag_time) {
+    if (so_far.nodes == 1 || steps.size() == std::min(so_far.nodes, lagging_nodes_max)) break;
+    const std::string where = fmt::format("rest > n{}", (first + steps.size()) % so_far.nodes + 1);
+    steps.push_back(step_text(at, lag_time, "delay", where, "by = '500ms'"));
+  }
+  return steps;
 }
 
 // Each instance is a chance to meet the right moment, so a service is killed as a whole, and one
 // with more instances more often.
-std::vector<std::string> draw_trap(const experiment::Experiment& so_far, Rng& rng) {
+std::vector<std::string> draw_trap(Trap trap, const experiment::Experiment& so_far, Rng& rng) {
+  if (trap == Trap::none || (trap == Trap::crash && so_far.services.empty())) return {};
+  if (trap == Trap::lagging_replica) return draw_lags(so_far, rng);
   const Duration at = draw_time(rng, fault_min, std::min(calm_from(so_far) / 4, calm_from(so_far) - trap_time));
   const std::string slow = step_text(at, trap_time, "delay", "all > c", "by = '200ms'\njitter = '100ms'");
   const Duration springs = at + trap_springs_after;
-  if (so_far.services.empty() || rng.chance(0.5)) return {slow, step_text(springs, fault_min, "reset", "c / all", "")};
+  if (trap == Trap::lost_reply) return {slow, step_text(springs, fault_min, "reset", "c / all", "")};
   const auto instances = so_far.instances();
   const std::string& name = instances[rng.below(instances.size())].name;
   return {slow, step_text(springs, fault_min, "kill", name.substr(0, name.find('(')), "")};
@@ -238,9 +259,11 @@ Result<Draft> with_drawn_faults(Draft draft, const ScheduleOptions& options) {
                                          duration_text(explored_length_min));
   Rng rng(options.seed);
   const std::uint64_t wanted = 1 + rng.below(drawn_steps_max);
-  if (so_far.has_commands() && rng.chance(trap_share)) TRY(try_to_add(draw_trap(so_far, rng), options, draft, so_far));
+  const Trap trap = so_far.has_commands() ? traps[options.seed % std::size(traps)] : Trap::none;
+  TRY(try_to_add(draw_trap(trap, so_far, rng), options, draft, so_far));
+  const Duration trap_ends = so_far.steps.empty() ? Duration() : so_far.fault_ends();
   for (int draw = 0; draw < draws_max && so_far.steps.size() < wanted; ++draw)
-    TRY(try_to_add(draw_single(so_far, options, rng), options, draft, so_far));
+    TRY(try_to_add(draw_single(so_far, trap_ends, options, rng), options, draft, so_far));
   if (so_far.steps.empty())
     return rift::fail(Code::invalid, "none of these faults is possible on this cluster; see rift chaos doctor");
   std::ranges::stable_sort(draft.tables("step"), {}, [](Node step) { return *duration_at(step, "at"); });

@@ -29,7 +29,7 @@ command = 'exec $RELAY load $SERVICE_front'
 """
 
 
-def run(folder, top, front="exec $RELAY serve $SERVICE_back", more="", store=HERE / "toy"):
+def run(folder, top, front="exec $RELAY serve $SERVICE_back", more="", store=HERE / "mirror"):
     (folder / "e.toml").write_text(f"store = '{store}'\nnodes = 2\ncheck = '$RELAY ask $SERVICE_front'\n{top}\n"
                                    + SERVICES % (front, more))
     variables = {**os.environ, "FLAW": "", "PYTHON": sys.executable, "RELAY": f"{sys.executable} {HERE / 'relay.py'}",
@@ -59,14 +59,14 @@ def test_the_clock_waits_for_a_slow_service_and_a_kill_restarts_it(tmp_path):
     assert "programs/service-front-n2.log" in (tmp_path / "out/report.html").read_text()
 
 
-@pytest.mark.parametrize("store, network", [("toy", "proxies"), ("gossip", "packets"), ("rift", "proxies"), ("rift", "packets")])
+@pytest.mark.parametrize("store, network", [("mirror", "proxies"), ("mirror", "packets"), ("rift", "proxies"), ("rift", "packets")])
 @pytest.mark.parametrize("step", ["cut = 'front / back'", "cut = 'back > front'", "cut = 'n1 / n2'", "cut = 'c / front'",
                                   "pause = 'back'", "delay = 'back', by = '1s'"])
 def test_each_fault_reaches_the_services(tmp_path, store, network, step):
     results, verdict, reasons = run(tmp_path, f"network = '{network}'\nlength = '6s'\nstep = [{{at = '2s', for = '3s', {step}}}]",
                                     store=store if store == "rift" else HERE / store)
-    if results["subject"].get("why_not_packets") or verdict == "SKIPPED":
-        pytest.skip(reasons)
+    if results["subject"].get("why_not_packets"):
+        pytest.skip(results["subject"]["why_not_packets"])
     assert verdict == "PASS", reasons
     assert "unserved" in log(tmp_path, "program-2-n2.out")
 
@@ -81,7 +81,7 @@ def test_a_service_on_riftkv_has_a_link_of_its_own(tmp_path):
 
 def test_an_idle_service_does_not_pass(tmp_path):
     _, verdict, reasons = run(tmp_path, "length = '3s'\nstep = [{at = '1s', for = '1s', pause = 'n1'}]", "exec $RELAY serve")
-    assert (verdict, reasons) == ("INCONCLUSIVE", reasons) and "the service back sent nothing during the fault" in reasons
+    assert verdict == "INCONCLUSIVE" and "the service back sent nothing during the fault" in reasons
 
 
 def test_a_service_that_stays_down_fails(tmp_path):

@@ -85,6 +85,7 @@ Result<chaos::search::Trial> SearchRuns::run(const chaos::experiment::Experiment
   if (stop_.is_asked()) return rift::fail(Code::refused, "the search was stopped");
   auto trial = ran ? chaos::search::trial_of(ran->story.results) : chaos::search::Trial{.reason = ran.error().detail};
   if (ran && ran->story.results.application && !trial.has_held() &&
+      trial.verdict != chaos::check::Verdict::inconclusive &&
       ran->story.results.application->verdict == trial.verdict) {
     const std::string& output = ran->story.results.application->output;
     if (!output.empty())

@@ -27,7 +27,7 @@ def has(flaw, node=None):
 
 
 def call(node, *message):
-    with socket.create_connection(("127.0.0.1", ports("ALL_log")[node - 1]), timeout=10) as server:
+    with socket.create_connection((os.environ["ADDRESSES"].split()[node - 1], ports("ALL_log")[node - 1]), timeout=10) as server:
         server.sendall(json.dumps(message).encode() + b"\n")
         return json.load(server.makefile())
 
@@ -72,7 +72,7 @@ def node():
         threading.Thread(target=copy_log).start()
     socketserver.TCPServer.allow_reuse_address = True
     socketserver.TCPServer.request_queue_size = 128
-    socketserver.ThreadingTCPServer(("127.0.0.1", ports("LISTEN_log")[0]), Handler).serve_forever()
+    socketserver.ThreadingTCPServer((os.environ["ADDRESS"], ports("LISTEN_log")[0]), Handler).serve_forever()
 
 
 class Client:

@@ -46,6 +46,7 @@ TEST(Schedules, AimAtServicesAndAtRepliesInFlight) {
   }
   EXPECT_GE(during_slow_replies[R"(reset = "c / all")"], 20);
   EXPECT_GE(during_slow_replies[R"(kill = "shop")"], 20);
+  EXPECT_GE(all[R"(delay = "rest > n3")"], 20);
   EXPECT_GT(all[R"(pause = "shop")"], 0);
 }
 
