@@ -85,15 +85,15 @@ class MixedSearch {
   KeyFinding run() {
     SearchBudget& budget = *object_.budget;
     const std::uint64_t own = budget.steps_per_operation * operations_.size();
-    const std::uint64_t steps_max = own + budget.reserve / 2;
+    const std::uint64_t step_budget = own + budget.reserve / 2;
     bool is_found = false;
-    for (offer({}); !is_found && !stack_.empty() && steps_ <= steps_max && bytes_ <= budget.bytes;)
+    for (offer({}); !is_found && !stack_.empty() && steps_ <= step_budget && bytes_ <= budget.bytes;)
       is_found = advance();
-    budget.reserve -= std::clamp(steps_, own, steps_max) - own;
+    budget.reserve -= std::clamp(steps_, own, step_budget) - own;
     if (is_found) return {};
     if (stack_.empty()) return violation();
     const std::string limit =
-        steps_ > steps_max ? fmt::format("{} steps", steps_max) : fmt::format("{} MiB", budget.bytes >> 20);
+        steps_ > step_budget ? fmt::format("{} steps", step_budget) : fmt::format("{} MiB", budget.bytes >> 20);
     return {.answer = Linearizable::inconclusive,
             .key = object_.key,
             .reason = fmt::format(

@@ -45,7 +45,7 @@ std::string lane_svg(const experiment::Lane& lane, const TimeAxis& axis, double 
   }
   double x = axis.left + axis.width + 8;
   for (const std::string& log : lane.logs) {
-    svg += fmt::format("<a href='{}'><text x='{}' y='{}' class='link'>{}</text></a>", escaped(log, log.size()), x,
+    svg += fmt::format("<a href='{}'><text x='{}' y='{}' class='log'>{}</text></a>", escaped(log, log.size()), x,
                        y + 11, escaped(log.substr(log.rfind('.') + 1)));
     x += link_width / 2 + 4;
   }

@@ -88,7 +88,7 @@ pre,code{font:13.5px/1.5 ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans
 :focus-visible{outline:2px solid var(--maj);outline-offset:2px}
 svg text{fill:var(--ink);font:12px system-ui,-apple-system,"Segoe UI",Roboto,Arial,sans-serif}
 svg .axis{fill:var(--soft);text-anchor:middle;font-size:11px}svg .end{text-anchor:end}svg .head{fill:var(--soft);text-anchor:middle;font-size:11px}
-svg .event{font-weight:650}svg .link{fill:var(--maj-ink);text-decoration:underline}svg.lanes{min-width:720px}
+svg .event{font-weight:650}svg .log{fill:var(--maj-ink);text-decoration:underline}svg.lanes{min-width:720px}
 svg .title{font-size:15px;font-weight:650}svg .name{font-weight:400;fill:var(--soft);font-size:13px}
 svg .ratio{font-size:15px;font-weight:650}svg .node{text-anchor:middle;fill:var(--on);font-size:14px;font-weight:650}
 svg .word{text-anchor:middle;font-size:14px;font-weight:600}svg .gone{fill:var(--no-ink)}

@@ -72,9 +72,9 @@ constexpr double service_fault_share = 0.25;
 // take them in turn, so that a short search tries each.
 enum class Trap : std::uint8_t { none, lost_reply, crash, lagging_replica };
 constexpr Trap traps[] = {Trap::lost_reply, Trap::none, Trap::lagging_replica, Trap::crash};
-constexpr Duration trap_time = seconds(3);
-constexpr Duration trap_springs_after = seconds(2);
-constexpr Duration lag_time = seconds(4);  // of each node
+constexpr std::size_t springs_max = 3;             // resets or kills of one trap
+constexpr Duration spring_pause_min = seconds(2);  // in which the application gets back to work
+constexpr Duration lag_time = seconds(4);          // of each node
 constexpr std::uint32_t lagging_nodes_max = 3;
 
 enum class Target : std::uint8_t { nodes, regions, service };
@@ -166,18 +166,25 @@ std::vector<std::string> draw_lags(const experiment::Experiment& so_far, Rng& rn
   return steps;
 }
 
-// Each instance is a chance to meet the right moment, so a service is killed as a whole, and one
-// with more instances more often.
+// Each request in flight is a chance to meet the right moment. So a service is killed as a whole,
+// and one with more instances more often.
 std::vector<std::string> draw_trap(Trap trap, const experiment::Experiment& so_far, Rng& rng) {
   if (trap == Trap::none || (trap == Trap::crash && so_far.services.empty())) return {};
   if (trap == Trap::lagging_replica) return draw_lags(so_far, rng);
-  const Duration at = draw_time(rng, fault_min, std::min(calm_from(so_far) / 4, calm_from(so_far) - trap_time));
-  const std::string slow = step_text(at, trap_time, "delay", "all > c", "by = '200ms'\njitter = '100ms'");
-  const Duration springs = at + trap_springs_after;
-  if (trap == Trap::lost_reply) return {slow, step_text(springs, fault_min, "reset", "c / all", "")};
+  std::vector<std::string> steps;
   const auto instances = so_far.instances();
-  const std::string& name = instances[rng.below(instances.size())].name;
-  return {slow, step_text(springs, fault_min, "kill", name.substr(0, name.find('(')), "")};
+  Duration end = fault_min;
+  while (steps.size() < springs_max) {
+    const Duration at = draw_time(rng, end + spring_pause_min, end + spring_pause_min + fault_min);
+    if (at + fault_min > calm_from(so_far)) break;
+    const std::string name = trap == Trap::crash ? instances[rng.below(instances.size())].name : "";
+    steps.push_back(trap == Trap::crash ? step_text(at, fault_min, "kill", name.substr(0, name.find('(')), "")
+                                        : step_text(at, fault_min, "reset", "c / all", ""));
+    end = at + fault_min;
+  }
+  if (steps.empty()) return {};
+  steps.push_back(step_text(fault_min, end - fault_min, "delay", "all > c", "by = '150ms'\njitter = '100ms'"));
+  return steps;
 }
 
 // Adds all of the steps, or none if they do not fit those that it has.

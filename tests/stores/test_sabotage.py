@@ -48,7 +48,7 @@ def test_a_forgetful_replica_is_named_with_its_writes(tmp_path):
     ("rolled back", "acknowledged writes lost"),
     ("diverged", "n1 and n2 still differed"),
     ("hanging", "s, the status of n2"),
-    ("exiting", "did not recover: n3 exited (exited with status 1: cannot join the cluster)"),
+    ("exiting", "did not recover: n3 exited (exit status 1: cannot join the cluster)"),
     ("vanished", "the dump of n1 failed"),
     ("read-only", "writes failed"),
     ("stale", "stale reads"),

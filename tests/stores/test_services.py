@@ -72,7 +72,7 @@ def test_each_fault_reaches_the_services(tmp_path, store, network, step):
 
 
 def test_a_service_on_riftkv_has_a_link_of_its_own(tmp_path):
-    front = ('$RELAY serve $SERVICE_back & while :; do "$RIFT" put bank k v --via {endpoint} >/dev/null 2>&1; sleep 0.2; done')
+    front = ('$RELAY serve $SERVICE_back & while :; do "$RIFT" put --ks bank k v --via {endpoint} >/dev/null 2>&1; sleep 0.2; done')
     results, verdict, reasons = run(tmp_path, "length = '5s'\nstep = [{at = '1s', for = '3s', cut = 'front / all'}]", front,
                                     store="rift")
     assert verdict == "PASS", reasons
