@@ -131,8 +131,9 @@ check::ApplicationVerdict Application::run_check(const FaultSchedule& schedule) 
   if (const std::string why = why_no_hooks(); !why.empty()) return {Verdict::skipped, {"skipped: the check: " + why}};
   if (const auto ready = system_.await_recovery(); !ready) {
     // Another store has had its recipe's whole time to recover.
-    const bool is_broken = experiment_.protocol == Protocol::recipe && ready.error().code == Code::not_ready;
-    return {is_broken ? Verdict::fail : Verdict::inconclusive,
+    if (experiment_.protocol == Protocol::recipe && ready.error().code == Code::not_ready)
+      return {Verdict::fail, {"the store did not recover, because " + ready.error().detail, "the check did not run"}};
+    return {Verdict::inconclusive,
             {"the check did not run, because the store did not recover: " + ready.error().detail}};
   }
   if (const auto ready = await_services(); !ready) {

@@ -287,7 +287,7 @@ void FaultSchedule::move_to_majority(NodeId node) {
 
 // Reports know only the links of nodes, so those of instances become one figure.
 Result<Effect> FaultSchedule::undo(FaultId id, const Active& active) {
-  if (active.is_on_instances) return Effect{.proofs = {{"instances affected", system_.services()->end(id)}}};
+  if (active.is_on_instances) return Effect{.proofs = {system_.services()->end(id)}};
   Effect effect = TRY(system_.end(id));
   check::FaultProof blocked{.what = "links of services that blocked traffic"};
   std::erase_if(effect.links, [&blocked](const check::LinkProof& link) {

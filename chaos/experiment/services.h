@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "chaos/check/row.h"
 #include "chaos/fault/active_faults.h"
 
 namespace rift::chaos::experiment {
@@ -43,9 +44,9 @@ class Services {
   virtual void stop() = 0;
   virtual std::string stopping() = 0;  // names an instance that still runs; empty if none does
 
-  // Take a kill, a pause or a restart of instances. end() returns how many it has affected.
+  // Take a kill, a pause or a restart of instances. end() returns the proof of its effect.
   virtual Result<void> begin(fault::FaultId id, const fault::Fault& fault) = 0;
-  virtual std::uint64_t end(fault::FaultId id) = 0;
+  virtual check::FaultProof end(fault::FaultId id) = 0;
   // One sentence for each instance that has exited by itself, or has exceeded its stop limit.
   virtual std::vector<std::string> incidents() const = 0;
 };

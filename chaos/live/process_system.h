@@ -38,7 +38,10 @@ class ProcessSystem final : public experiment::RiftSystem {
   std::string why_not(const experiment::Step& step) const override;
   std::string why_not_program(const experiment::LoadPlan&) const override { return {}; }
   Result<void> set_up(const experiment::Experiment& experiment) override;
-  void zero_clock() override { clock_ = RunClock(); }
+  void zero_clock() override {
+    services_->note_activity();
+    clock_ = RunClock();
+  }
   Time now() const override { return clock_.now(); }
   void run_until(Time time) override;
   load::Store& store() override { return *store_; }

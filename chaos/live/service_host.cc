@@ -184,29 +184,27 @@ void ServiceHost::continue_restarts() {
     const auto id_of = [](const Managed& one) { return one.instance.id; };
     restart.current = &*std::ranges::find(managed_, restart.waiting.front(), id_of);
     restart.waiting.erase(restart.waiting.begin());
-    if (restart.current->tree) ++restart.done;
     terminate(*restart.current);
   }
 }
 
-void ServiceHost::note_activity(Managed& one, Time now) {
+void ServiceHost::note_activity() {
   using enum experiment::Activity;
-  const std::uint64_t before = std::exchange(one.data_sent, options_.network.data_sent_by(one.instance.id));
-  const bool is_starting = !one.is_ready && !one.stops_by;
-  one.lane.note(!one.tree                ? down
-                : one.is_paused          ? paused
-                : is_starting            ? starting
-                : one.data_sent > before ? working
-                                         : idle,
-                now);
+  for (Managed& one : managed_) {
+    const std::uint64_t before = std::exchange(one.data_sent, options_.network.data_sent_by(one.instance.id));
+    experiment::Activity activity = one.data_sent > before ? working : idle;
+    if (!one.is_ready && !one.stops_by) activity = starting;
+    if (one.is_paused) activity = paused;
+    one.lane.note(one.tree ? activity : down, steady_now());
+  }
 }
 
 void ServiceHost::look() {
   const Time now = steady_now();
   if (now < next_look_) return;
   next_look_ = now + service_look_period;
+  note_activity();
   for (Managed& one : managed_) {
-    note_activity(one, now);
     if (auto tended = tend(one, now); health_) health_ = std::move(tended);
   }
   continue_restarts();
@@ -266,12 +264,14 @@ Result<void> ServiceHost::begin(fault::FaultId id, const fault::Fault& fault) {
   return health_;
 }
 
-std::uint64_t ServiceHost::end(fault::FaultId id) {
+check::FaultProof ServiceHost::end(fault::FaultId id) {
   const std::size_t named = fault::nodes_of(active_.remove(id)).size();
   const auto restart = restarts_.extract(id);
   next_look_ = {};
   look();
-  return restart.empty() ? named : restart.mapped().done;
+  if (restart.empty()) return {.what = "instances stopped", .count = named};
+  const bool is_done = restart.mapped().waiting.empty() && !restart.mapped().current->stops_by;
+  return {.what = "restarts of services that finished in time", .count = is_done ? 1U : 0U};
 }
 
 std::vector<std::string> ServiceHost::incidents() const {

@@ -31,6 +31,7 @@ class ServiceHost final : public experiment::Services {
   static Result<std::unique_ptr<ServiceHost>> create(Options options);
 
   void look();
+  void note_activity();  // at once, so that what the setup caused does not count for the load
   // The variables with the services' addresses, for an instance or the clients beside `home`.
   std::vector<std::string> addresses_for(NodeId caller, NodeId home) const;
   std::vector<experiment::Lane> lanes(Time zero) const;
@@ -40,7 +41,7 @@ class ServiceHost final : public experiment::Services {
   void stop() override;
   std::string stopping() override;
   Result<void> begin(fault::FaultId id, const fault::Fault& fault) override;
-  std::uint64_t end(fault::FaultId id) override;
+  check::FaultProof end(fault::FaultId id) override;
   std::vector<std::string> incidents() const override;
 
  private:
@@ -67,7 +68,6 @@ class ServiceHost final : public experiment::Services {
   struct Restart {
     fault::Nodes waiting;
     Managed* current = nullptr;
-    std::uint64_t done = 0;
   };
   explicit ServiceHost(Options options) : options_(std::move(options)) {}
   Result<void> add(const experiment::ServicePlan& service, const Instance& instance);
@@ -79,7 +79,6 @@ class ServiceHost final : public experiment::Services {
   static void terminate(Managed& one);
   static void discard(Managed& one);
   void continue_restarts();
-  void note_activity(Managed& one, Time now);
 
   const Options options_;
   std::list<Managed> managed_;

@@ -7,6 +7,11 @@ namespace {
 
 std::string in_keyspace(const check::Row& row, const std::string& text) { return row.keyspace + ": " + text; }
 
+// Details such as times and lines of logs differ between two runs of one failure.
+std::string without_details(const std::string& reason) {
+  return reason.substr(0, std::min({reason.find(':'), reason.find(" ("), reason.find(", still after")}));
+}
+
 }  // namespace
 
 Trial trial_of(const check::Results& results) {
@@ -17,7 +22,7 @@ Trial trial_of(const check::Results& results) {
   if (const auto& application = results.application) {
     verdicts.push_back(application->verdict);
     first_reasons.emplace(application->verdict, application->reasons.front());
-    if (application->verdict == Verdict::fail) trial.failures.push_back(application->reasons.front());
+    if (application->verdict == Verdict::fail) trial.failures.push_back(without_details(application->reasons.front()));
   }
   for (const check::Row& row : results.rows) {
     if (row.verdict != Verdict::skipped) verdicts.push_back(row.verdict);

@@ -76,12 +76,12 @@ const Reply* find_worst(const Dumps& dumps, const experiment::Inquiry& inquiry, 
 std::string why_dumps_differ(const Dumps& dumps) {
   const auto& [first, expected] = *dumps.begin();
   for (const auto& [node, reply] : dumps) {
-    if (!reply.is_ok()) return fmt::format("the dump of {} failed: {}", to_string(node), reply.response.why);
+    if (!reply.is_ok()) return fmt::format("a dump failed ({}: {})", to_string(node), reply.response.why);
     if (reply.dump == expected.dump) continue;
     const auto [ours, theirs] = std::ranges::mismatch(expected.dump, reply.dump);
     const bool is_ours = theirs == reply.dump.end() || (ours != expected.dump.end() && ours->first < theirs->first);
-    return fmt::format("{} and {} still differed, for example in the key {}", to_string(first), to_string(node),
-                       report::printable(is_ours ? ours->first : theirs->first, named_bytes_max));
+    return fmt::format("its replicas differed ({} and {}, for example in the key {})", to_string(first),
+                       to_string(node), report::printable(is_ours ? ours->first : theirs->first, named_bytes_max));
   }
   return {};
 }

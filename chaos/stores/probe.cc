@@ -30,26 +30,40 @@ class Probe {
     return missing_;
   }
 
-  Result<std::string> find_disagreement(std::uint64_t round) {
+  Result<std::string> find_disagreement(std::uint64_t round, ProbeRounds& written) {
     StoreCluster::Calls calls;
+    std::vector<std::string> keys;
     for (const NodeId node : cluster_.nodes()) {
-      missing_.push_back(fmt::format("{}{}.end{}", probe_prefix, to_string(node), round));
-      calls.emplace_back(node, *call_for(request(Verb::put, missing_.back())));
+      keys.push_back(fmt::format("{}{}.end{}", probe_prefix, to_string(node), round));
+      calls.emplace_back(node, *call_for(request(Verb::put, keys.back())));
     }
-    for (const Reply& reply : TRY(cluster_.ask(calls))) {
-      if (reply.response.code == Code::unsupported) return std::string();
-      if (!reply.is_ok()) return "writes failed: " + reply.response.why;
+    const std::vector<Reply> replies = TRY(cluster_.ask(calls));
+    for (std::size_t i = 0; i < calls.size(); ++i) {
+      if (replies[i].response.code == Code::unsupported) return std::string();
+      if (!replies[i].is_ok())
+        return fmt::format("writes failed ({}: {})", to_string(calls[i].first), replies[i].response.why);
     }
-    const auto has_all = [this](const Reply& reply) {
-      return std::ranges::all_of(missing_, [&](const std::string& key) { return reply.dump.contains(key); });
-    };
-    const auto have_arrived = [&]() -> Result<bool> {
-      return std::ranges::all_of(TRY(cluster_.dumps(level_, missing_)), has_all);
-    };
-    return std::string(TRY(cluster_.await(arrival_limit, have_arrived)) ? "" : "new writes did not reach every node");
+    written.push_back(std::move(keys));
+    if (TRY(cluster_.await(arrival_limit, [&] { return has_any_arrived(written); }))) return std::string();
+    return error_.value_or("new writes did not reach every node");
   }
 
  private:
+  Result<bool> has_any_arrived(const ProbeRounds& written) {
+    std::vector<std::string> all;
+    for (const std::vector<std::string>& keys : written) all.insert(all.end(), keys.begin(), keys.end());
+    const std::vector<Reply> dumps = TRY(cluster_.dumps(level_, all));
+    error_.reset();
+    for (std::size_t i = 0; i < dumps.size() && !error_; ++i) {
+      if (!dumps[i].is_ok())
+        error_ = fmt::format("a dump failed ({}: {})", to_string(cluster_.nodes()[i]), dumps[i].response.why);
+    }
+    const auto is_everywhere = [&dumps](const std::string& key) {
+      return std::ranges::all_of(dumps, [&key](const Reply& reply) { return reply.dump.contains(key); });
+    };
+    return std::ranges::any_of(written, [&](const auto& keys) { return std::ranges::all_of(keys, is_everywhere); });
+  }
+
   Failed failed(std::string_view what) const {
     return rift::fail(Code::not_ready,
                       fmt::format("{} at level {} before any fault: {}", what, level_, error_.value_or("")));
@@ -135,8 +149,9 @@ Result<std::vector<std::string>> probe_writes(StoreCluster& cluster, const std::
   return Probe(cluster, level).run();
 }
 
-Result<std::string> probe_agreement(StoreCluster& cluster, const std::string& level, std::uint64_t round) {
-  return Probe(cluster, level).find_disagreement(round);
+Result<std::string> probe_agreement(StoreCluster& cluster, const std::string& level, std::uint64_t round,
+                                    ProbeRounds& written) {
+  return Probe(cluster, level).find_disagreement(round, written);
 }
 
 }  // namespace rift::chaos::stores

@@ -30,15 +30,11 @@ std::vector<std::string> judged_keys(const experiment::Inquiry& inquiry) {
   return keys;
 }
 
-// Whether clients sent writes after this time, and the store took none.
-bool has_refused_writes(const history::History& history, Time since) {
-  bool were_sent = false;
-  for (const history::Operation& op : history.operations) {
-    if (op.invoke < since || !history::is_write(op)) continue;
-    if (op.outcome == Outcome::done) return false;
-    were_sent = true;
-  }
-  return were_sent;
+void keep_only(const std::vector<std::string>& keys, Reply& reply) {
+  const std::set<std::string_view> kept(keys.begin(), keys.end());
+  std::erase_if(reply.dump, [&kept](const auto& entry) {
+    return !kept.contains(entry.first) && !entry.first.starts_with(probe_prefix);
+  });
 }
 
 }  // namespace
@@ -63,6 +59,7 @@ Result<void> RecipeSystem::start(const experiment::Experiment& experiment, Watch
                                    .geography = experiment.geography,
                                    .instances = experiment.instances().size()}));
   hooks_ = experiment.hooks;
+  has_other_writers_ = !experiment.services.empty() || !hooks_.setup.empty();
   for (const experiment::Step& step : experiment.steps) aims_at_leader_ |= step.where.names(fault::Role::leader);
   TRY(host_commands(experiment));
   link_faults_.emplace(cluster_->network().links(), active_, live::LinkFaults::Traffic::unknown);
@@ -179,18 +176,24 @@ Result<void> RecipeSystem::await_healthy(Duration usual_limit,
     return obstacle.empty() || (!cluster_->why_gone().empty() && now() - begin + waited_in_vain_ > survivors_limit);
   };
   TRY(cluster_->await(waited_in_vain_ > Duration::zero() ? Duration() : limit, is_over));
-  if (obstacle.empty()) return {};
-  if (waited_in_vain_ == Duration::zero()) waited_in_vain_ = now() - begin;
+  if (!obstacle.empty() && waited_in_vain_ == Duration::zero()) waited_in_vain_ = now() - begin;
   if (const std::string gone = cluster_->why_gone(); !gone.empty()) return rift::fail(Code::not_ready, gone);
-  return rift::fail(Code::not_ready, fmt::format("after {:.0f} s, {}", to_seconds(waited_in_vain_), obstacle));
+  if (obstacle.empty()) return {};
+  return rift::fail(Code::not_ready, fmt::format("{}, still after {:.0f} s", obstacle, to_seconds(waited_in_vain_)));
+}
+
+std::string RecipeSystem::why_not_ready() const {
+  const std::string why = cluster_->why_not_ready();
+  return why.empty() ? "" : fmt::format("a node was not ready ({})", why);
 }
 
 // A node's own status proves little: an old primary is ready too, and will drop its writes. So a
 // write through each client must also have reached every node.
 Result<void> RecipeSystem::await_recovery() {
-  return await_healthy(std::max(settle_limit, options_.recipe.start_limit), [this]() -> Result<std::string> {
-    if (std::string why = cluster_->why_not_ready(); !why.empty()) return why;
-    return probe_agreement(*cluster_, options_.recipe.levels.front().name, ++recovery_probes_);
+  ProbeRounds written;
+  return await_healthy(std::max(settle_limit, options_.recipe.start_limit), [&]() -> Result<std::string> {
+    if (std::string why = why_not_ready(); !why.empty()) return why;
+    return probe_agreement(*cluster_, options_.recipe.levels.front().name, ++recovery_probes_, written);
   });
 }
 
@@ -227,7 +230,6 @@ Result<void> RecipeSystem::begin(experiment::FaultId id, const fault::Fault& fau
 
 Result<experiment::Effect> RecipeSystem::end(experiment::FaultId id) {
   const fault::Fault fault = active_.remove(id);
-  healed_at_ = now();
   if (fault::nodes_of(fault).empty()) return link_faults_->end(id);
   TRY(apply_node_faults());
   const auto ended = restarts_.extract(id);
@@ -245,19 +247,18 @@ std::vector<NodeId> RecipeSystem::running() {
 
 // Waits until the store is whole again. Leaves the last dumps in `dumps`, also if it never is.
 Result<void> RecipeSystem::settle(const experiment::Inquiry& inquiry, Dumps& dumps) {
-  const auto find_unready = [this]() -> Result<std::string> { return cluster_->why_not_ready(); };
-  const Result<void> serving = has_refused_writes(inquiry.history, healed_at_)
-                                   ? await_recovery()
-                                   : await_healthy(std::max(settle_limit, options_.recipe.start_limit), find_unready);
+  if (!recovery_) recovery_ = await_recovery();
   const std::vector<std::string> keys = judged_keys(inquiry);
   const Result<void> agreeing = await_healthy(settle_limit, [&]() -> Result<std::string> {
     std::vector<Reply> replies = TRY(cluster_->dumps(options_.levels.at(inquiry.keyspace.name), keys));
-    for (std::size_t i = 0; i < replies.size(); ++i)
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+      if (has_other_writers_) keep_only(keys, replies[i]);
       dumps.insert_or_assign(cluster_->nodes()[i], std::move(replies[i]));
-    const std::string unready = cluster_->why_not_ready();
+    }
+    const std::string unready = why_not_ready();
     return unready.empty() ? why_dumps_differ(dumps) : unready;
   });
-  return serving ? agreeing : serving;
+  return *recovery_ ? agreeing : *recovery_;
 }
 
 // The store has promised no time for its replicas to agree, so this waits longer than it is asked.
@@ -272,10 +273,10 @@ void RecipeSystem::add_evidence(const experiment::Inquiry& inquiry, check::Evide
   const Result<void> settled = settle(inquiry, dumps);
   if (!settled && settled.error().code != Code::not_ready) evidence.trouble = settled.error().detail;
   if (!settled && evidence.trouble.empty())
-    facts.broken.push_back("the store did not recover: " + settled.error().detail);
+    facts.broken.push_back("the store did not recover, because " + settled.error().detail);
   if (evidence.trouble.empty() && !dumps.empty())
     add_final_state(dumps, /*are_replicas=*/!options_.recipe.ends_with_reads, inquiry, evidence, facts);
-  std::ranges::move(cluster_->exits(), std::back_inserter(facts.notes));
+  std::ranges::move(cluster_->restarts(), std::back_inserter(facts.notes));
   if (aims_at_leader_ && is_leaderless())
     facts.notes.emplace_back("no node said that it leads, so 'leader' was the first running node");
   if (!options_.uses_packets && why_bypassed().empty())

@@ -34,6 +34,7 @@ class RecipeSystem final : public experiment::System {
   }
   Result<void> start(const experiment::Experiment& experiment, Watch watch) override;
   void zero_clock() override {
+    services_->note_activity();
     clock_ = live::RunClock();
     next_report_ = Time();
   }
@@ -73,6 +74,7 @@ class RecipeSystem final : public experiment::System {
   std::string script_opening() const;
   // Repeats `find_obstacle` until it finds none. The error not_ready has the last one.
   Result<void> await_healthy(Duration usual_limit, const std::function<Result<std::string>()>& find_obstacle);
+  std::string why_not_ready() const;
   Result<void> settle(const experiment::Inquiry& inquiry, Dumps& dumps);
   Result<void> apply_node_faults();
   void continue_restarts();
@@ -93,8 +95,9 @@ class RecipeSystem final : public experiment::System {
   Watch watch_;
   Time next_report_{};
   std::uint64_t recovery_probes_ = 0;
-  Time healed_at_{};                                        // when the last fault has ended
-  Duration waited_in_vain_{};                               // for the store to recover
+  std::optional<Result<void>> recovery_;  // after the load, for all levels
+  bool has_other_writers_ = false;        // servers of the user's may still write while dumps are taken
+  Duration waited_in_vain_{};             // for the store to recover
   std::map<std::string, std::vector<std::string>> broken_;  // what the probe found, by keyspace
 };
 

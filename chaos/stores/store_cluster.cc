@@ -97,18 +97,18 @@ std::string StoreCluster::why_not_ready() const {
 
 std::string StoreCluster::why_gone() const {
   for (const auto& [id, node] : nodes_) {
-    if (node.exited.empty() || options_.recipe.restart_after) continue;
-    return fmt::format("{} exited ({}); see {}, or set 'restart_after' in the recipe", to_string(id), node.last_exit,
-                       log_of({id}));
+    if (node.exits == 0 || options_.recipe.restart_after) continue;
+    return fmt::format("a server exited ({}, with {}); see {}, or set 'restart_after' in the recipe", to_string(id),
+                       node.last_exit, log_of({id}));
   }
   return {};
 }
 
-std::vector<std::string> StoreCluster::exits() const {
+std::vector<std::string> StoreCluster::restarts() const {
   std::vector<std::string> sentences;
   for (const auto& [id, node] : nodes_) {
-    if (node.exits > 0 && (node.exited.empty() || options_.recipe.restart_after))
-      sentences.push_back(fmt::format("{} exited by itself {}, and was restarted (last {})", to_string(id),
+    if (node.exits > 0 && options_.recipe.restart_after)
+      sentences.push_back(fmt::format("{} exited by itself {}, and was restarted (last with {})", to_string(id),
                                       counted(node.exits, "time"), node.last_exit));
   }
   return sentences;

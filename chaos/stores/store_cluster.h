@@ -39,9 +39,10 @@ class StoreCluster {
   // Repeats `attempt` until it returns true. Returns false if `limit` has passed first.
   Result<bool> await(Duration limit, const std::function<Result<bool>()>& attempt);
 
-  std::string why_not_ready() const;       // empty if all nodes are
-  std::string why_gone() const;            // names a server that has exited, and will not restart
-  std::vector<std::string> exits() const;  // one sentence for each node whose server has exited
+  std::string why_not_ready() const;  // empty if all nodes are
+  // If a server has exited by itself, one of these two says so, by the recipe's `restart_after`.
+  std::string why_gone() const;
+  std::vector<std::string> restarts() const;
   bool has_had_leader() const { return has_had_leader_; }
 
   enum class Wish : std::uint8_t { running, paused, dead };

@@ -39,18 +39,19 @@ def test_the_sound_twin_passes(tmp_path):
 def test_a_forgetful_replica_is_named_with_its_writes(tmp_path):
     status, row, reasons = run(tmp_path, "forgetful replica", limit="10s")
     assert status == 4 and row["digests_equal"] is False
-    assert reasons.startswith("the store did not recover: ") and "n3 lacks " in reasons and ", such as 'c" in reasons
+    assert reasons.startswith("the store did not recover, because its replicas differed") and "n3 lacks " in reasons and ", such as 'c" in reasons
     assert "n1 lacks" not in reasons and int(row["losses"]["total"]) > 0
 
 
 @pytest.mark.parametrize("flaw, cause", [
     ("wiped", "acknowledged writes lost"),
     ("rolled back", "acknowledged writes lost"),
-    ("diverged", "n1 and n2 still differed"),
-    ("hanging", "s, the status of n2"),
-    ("exiting", "did not recover: n3 exited (exit status 1: cannot join the cluster)"),
-    ("vanished", "the dump of n1 failed"),
-    ("read-only", "writes failed"),
+    ("diverged", "its replicas differed (n1 and n2"),
+    ("hanging", "a node was not ready (the status of n2"),
+    ("exiting", "a server exited (n3, with exit status 1: cannot join the cluster)"),
+    ("vanished", "a dump failed (n1"),
+    ("read-only", "writes failed (n1"),
+    ("read-only at one node", "writes failed (n3"),
     ("stale", "stale reads"),
     ("stale, then its client exits", "stale reads"),
     ("garbling", "matches no write"),
@@ -63,6 +64,16 @@ def test_each_sabotage_fails_for_its_cause(tmp_path, flaw, cause):
 def test_a_later_fault_does_not_hide_a_loss(tmp_path):
     status, _, reasons = run(tmp_path, "wiped", steps=', {at = "6s", for = "0.5s", pause = "n2"}', promises='"durable"')
     assert status == 4 and reasons.startswith("acknowledged writes lost"), reasons
+
+
+def test_a_later_kill_does_not_hide_an_exit(tmp_path):
+    status, _, reasons = run(tmp_path, "exiting once", steps=', {at = "6s", for = "0.5s", kill = "n3"}')
+    assert status == 4 and "a server exited (n3" in reasons, reasons
+
+
+def test_a_replica_may_lag(tmp_path):
+    status, row, reasons = run(tmp_path, "slow replica")
+    assert (status, row["verdict"]) == (0, "PASS"), reasons
 
 
 def test_a_recipe_can_restart_a_server_that_exits(tmp_path):

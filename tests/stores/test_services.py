@@ -84,6 +84,18 @@ def test_an_idle_service_does_not_pass(tmp_path):
     assert verdict == "INCONCLUSIVE" and "the service back sent nothing during the fault" in reasons
 
 
+def test_the_work_of_the_setup_is_no_evidence(tmp_path):
+    top = "setup = '$RELAY ask $SERVICE_back'\nlength = '3s'\nstep = [{at = '1s', for = '1s', pause = 'n1'}]"
+    _, verdict, reasons = run(tmp_path, top, "exec $RELAY serve")
+    assert verdict == "INCONCLUSIVE" and "the service back sent nothing" in reasons
+
+
+def test_an_unfinished_restart_does_not_pass(tmp_path):
+    _, verdict, reasons = run(tmp_path, "length = '3s'\nstep = [{at = '1s', for = '0.5s', restart = 'front'}]",
+                              "SLOW=3 exec $RELAY serve $SERVICE_back")
+    assert verdict == "INCONCLUSIVE" and "finished in time: 0" in reasons
+
+
 def test_a_service_that_stays_down_fails(tmp_path):
     once = 'mkdir "$SHARED_DIR/once" && exec $RELAY serve $SERVICE_back'
     _, verdict, reasons = run(tmp_path, "length = '3s'\nstep = [{at = '1s', for = '0.5s', kill = 'front(n2)'}]", once,
@@ -99,7 +111,7 @@ def test_a_service_that_exits_at_once_is_an_error_with_its_output(tmp_path):
 
 def test_a_restart_kills_a_service_after_its_stop_limit(tmp_path):
     deaf = 'trap "" TERM; $RELAY serve $SERVICE_back; sleep 600'
-    _, verdict, reasons = run(tmp_path, "length = '4s'\nstep = [{at = '2s', for = '1s', restart = 'front'}]", deaf,
+    _, verdict, reasons = run(tmp_path, "length = '5s'\nstep = [{at = '2s', for = '2s', restart = 'front'}]", deaf,
                               "stop_limit = '0.3s'")
     assert verdict == "PASS" and "front(n2) still ran 0.3 s after SIGTERM" in reasons
     assert log(tmp_path, "service-front-n2.log").count("started") == 2

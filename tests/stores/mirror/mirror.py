@@ -51,7 +51,9 @@ def copy_log():
         with contextlib.suppress(OSError, ValueError):
             if skipped is None:
                 skipped = len(call(1, "tail", 0))
-            for key, value in call(1, "tail", skipped + len(LOG)):
+            entries = call(1, "tail", skipped + len(LOG))
+            time.sleep(6 if has("slow replica", 3) else 0)
+            for key, value in entries:
                 LOG.append([key, value.upper() if has("diverged", 2) else value])
         time.sleep(0.1)
 
@@ -99,7 +101,7 @@ class Client:
         return dict(log).get(request.key)
 
     def write(self, request: Request):
-        if has("read-only"):
+        if has("read-only") or has("read-only at one node", 3):
             raise PermissionError("the store is read-only")
         call(1, "append", [request.key, request.value])
 
