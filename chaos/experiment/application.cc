@@ -52,6 +52,16 @@ std::vector<std::string> find_idle(const std::vector<Lane>& lanes, const std::ve
   return all;
 }
 
+// Says no more than find_idle() has checked.
+std::string tell_work(const std::vector<Lane>& lanes, const std::vector<InjectedFault>& faults) {
+  if (faults.empty()) return {};
+  const auto is_alone = [&lanes](const InjectedFault& one) { return find_idle(lanes, {one}).empty(); };
+  const auto shared = std::ssize(faults) - std::ranges::count_if(faults, is_alone);
+  if (shared == 0) return "; the services worked during each fault";
+  return fmt::format("; the services worked, but {} of the {} faults came while an earlier one still held up some work",
+                     shared, faults.size());
+}
+
 }  // namespace
 
 std::string Application::why_no_hooks() const {
@@ -162,7 +172,7 @@ check::ApplicationVerdict Application::run_check(const FaultSchedule& schedule) 
   const bool is_unseen = !exits_.empty() && system_.count_program_operations() == 0;
   if (!has_check && is_unseen) return verdict(Verdict::inconclusive, {unchecked_reason});
   if (services() != nullptr) {
-    const char* worked = schedule.injected().empty() ? "" : "; the services worked during each fault";
+    const std::string worked = tell_work(system_.lanes(), schedule.injected());
     return verdict(
         Verdict::pass,
         {fmt::format("{}{}", has_check ? "the check passed" : "the services were ready at the end", worked)});

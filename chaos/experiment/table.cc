@@ -116,6 +116,9 @@ Result<void> Table::flag(const std::string& key, bool& out) {
 }
 
 Result<void> Table::duration(const std::string& key, Duration& out) {
+  if (const Node* node = find(key); node != nullptr && std::holds_alternative<double>(node->value))
+    return wrong(*node,
+                 fmt::format("'{}' needs a unit and quotes, such as \"{:g}s\"", key, std::get<double>(node->value)));
   std::string text_of;
   TRY(text(key, text_of));
   const Node* node = find(key);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -36,6 +37,15 @@ std::string sizes_of(const fault::Cut& cut) {
 
 // "18 links between us and eu".
 std::string links_named(const fault::Links& links, const Geography& geography) {
+  const auto is_reply = [](const fault::Link& link) { return link.to == NodeId(); };
+  const auto is_of_clients = [&](const fault::Link& link) { return is_reply(link) || link.from == NodeId(); };
+  if (!links.empty() && std::ranges::all_of(links, is_of_clients)) {
+    std::set<NodeId> ends;
+    for (const fault::Link& link : links) ends.insert(std::max(link.from, link.to));
+    const std::string nodes = people({ends.begin(), ends.end()}, geography);
+    return std::ranges::all_of(links, is_reply) ? fmt::format("the links from {} to the clients", nodes)
+                                                : "the clients' links to " + nodes;
+  }
   std::vector<std::string> regions;
   for (const fault::Region& region : geography.regions) {
     const auto touches = [&](const fault::Link& link) {

@@ -61,6 +61,15 @@ def test_a_printed_history_is_judged_by_its_own_final_read(chaos):
     assert status == 4 and "my own invariant broke" in results["application"]["output"]
 
 
+def test_a_run_without_a_verdict_leaves_none_of_an_earlier_run(chaos, tmp_path):
+    text = "nodes = 1\nlength = '1s'\nload = [{command = 'sleep 600'}]\ncheck = 'true'\n"
+    assert chaos("run", "e.toml", text=text)[0] == 0
+    (tmp_path / "e.toml").write_text(text + "setup = 'false'")
+    assert subprocess.run([BUILD / "rift", "chaos", "run", "e.toml"], cwd=tmp_path).returncode == 1
+    for name in ("junit.xml", "results.json", "programs/check.out"):
+        assert not (tmp_path / "rift-chaos" / name).exists()
+
+
 def test_a_failed_setup_is_an_error(chaos):
     status, results = chaos("run", "e.toml",
                             text=f"store = '{TOY}'\nnodes = 1\ncheck = 'true'\nsetup = 'echo no table >&2; exit 9'")

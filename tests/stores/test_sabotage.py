@@ -39,7 +39,8 @@ def test_the_sound_twin_passes(tmp_path):
 def test_a_forgetful_replica_is_named_with_its_writes(tmp_path):
     status, row, reasons = run(tmp_path, "forgetful replica", limit="10s")
     assert status == 4 and row["digests_equal"] is False
-    assert reasons.startswith("the store did not recover, because its replicas differed") and "n3 lacks " in reasons and ", such as 'c" in reasons
+    assert reasons.startswith("the store did not recover, because its replicas differed")
+    assert "n3 lacks " in reasons and ", such as 'c" in reasons
     assert "n1 lacks" not in reasons and int(row["losses"]["total"]) > 0
 
 

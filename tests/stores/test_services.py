@@ -59,7 +59,8 @@ def test_the_clock_waits_for_a_slow_service_and_a_kill_restarts_it(tmp_path):
     assert "programs/service-front-n2.log" in (tmp_path / "out/report.html").read_text()
 
 
-@pytest.mark.parametrize("store, network", [("mirror", "proxies"), ("mirror", "packets"), ("rift", "proxies"), ("rift", "packets")])
+@pytest.mark.parametrize("network", ["proxies", "packets"])
+@pytest.mark.parametrize("store", ["mirror", "rift"])
 @pytest.mark.parametrize("step", ["cut = 'front / back'", "cut = 'back > front'", "cut = 'n1 / n2'", "cut = 'c / front'",
                                   "pause = 'back'", "delay = 'back', by = '1s'"])
 def test_each_fault_reaches_the_services(tmp_path, store, network, step):
@@ -72,7 +73,7 @@ def test_each_fault_reaches_the_services(tmp_path, store, network, step):
 
 
 def test_a_service_on_riftkv_has_a_link_of_its_own(tmp_path):
-    front = ('$RELAY serve $SERVICE_back & while :; do "$RIFT" put --ks bank k v --via {endpoint} >/dev/null 2>&1; sleep 0.2; done')
+    front = '$RELAY serve $SERVICE_back & while :; do "$RIFT" put --ks bank k v --via {endpoint}; sleep 0.2; done'
     results, verdict, reasons = run(tmp_path, "length = '5s'\nstep = [{at = '1s', for = '3s', cut = 'front / all'}]", front,
                                     store="rift")
     assert verdict == "PASS", reasons

@@ -155,6 +155,11 @@ void insist_on_packets(chaos::check::Results& results) {
   if (results.application) withhold(*results.application);
 }
 
+void remove_verdicts(const std::string& out) {
+  std::error_code ignored;
+  for (const char* name : {"/results.json", "/junit.xml", "/report.html"}) std::filesystem::remove(out + name, ignored);
+}
+
 chaos::report::TableOptions table_options() { return {.colour = is_terminal(1) && std::getenv("NO_COLOR") == nullptr}; }
 
 }  // namespace
@@ -186,17 +191,12 @@ Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Stor
   return write_report_file(wanted.out + "/experiment.toml", wanted.experiment.source);
 }
 
-void remove_report(const ExperimentRun& wanted) {
-  std::error_code ignored;
-  for (const char* name : {"/results.json", "/junit.xml", "/report.html", "/experiment.toml"})
-    std::filesystem::remove(wanted.out + name, ignored);
-}
-
 Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop) {
   const auto start = std::chrono::steady_clock::now();
   const bool has_files = !wanted.out.empty();
   std::ofstream history;
   if (has_files) {
+    remove_verdicts(wanted.out);  // if this run is interrupted, it must not seem to have passed
     TRY(write_report_file(wanted.out + "/history.jsonl", ""));
     history.open(wanted.out + "/history.jsonl");
   }

@@ -68,7 +68,6 @@ Result<ExperimentRan> run_and_report(const ExperimentRun& wanted, Stop& stop);
 
 // Writes those files but the history.
 Result<void> write_report(const ExperimentRun& wanted, const chaos::report::Story& story);
-void remove_report(const ExperimentRun& wanted);  // what write_report() has written
 // Creates the folder too.
 Result<void> write_report_file(const std::string& path, const std::string& text);
 

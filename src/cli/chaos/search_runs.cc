@@ -80,7 +80,6 @@ Result<chaos::search::Trial> SearchRuns::run(const chaos::experiment::Experiment
   choice.settings.clear();  // the candidate's file has them, and a sweep may have changed them
   wanted_.replay = command("run", last_run_dir() + "/experiment.toml") + choice.flags();
   remove_node_files(last_run_dir());
-  remove_report(wanted_);  // this run may leave none
   auto ran = run_and_report(wanted_, stop_);
   if (stop_.is_asked()) return rift::fail(Code::refused, "the search was stopped");
   auto trial = ran ? chaos::search::trial_of(ran->story.results) : chaos::search::Trial{.reason = ran.error().detail};

@@ -114,7 +114,6 @@ Result<ExperimentRan> run_until_conclusive(DemoOptions options, ExperimentRun& w
     const auto missing = missing_evidence(ran.story.results);
     if (!missing || !options.may_slow_down || halvings == halvings_max) return ran;
     if (!options.keep && !ran.kept.empty()) Scratch(ran.kept).remove();
-    remove_report(wanted);  // the next run may be interrupted, after it has replaced the history
     tell("This run gave too little evidence: {}.\nThe demo runs again, at half the rate for twice as long.\n",
          *missing);
     options = at_half_speed(options);
