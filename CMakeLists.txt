@@ -71,7 +71,7 @@ rift_module(chaos_experiment COLD DIR chaos/experiment
 rift_module(chaos_report COLD DIR chaos/report
                          DEPS history chaos_check chaos_fault chaos_experiment
                          PRIVATE nlohmann_json::nlohmann_json)
-rift_module(chaos_search COLD DIR chaos/search DEPS chaos_check chaos_experiment)
+rift_module(chaos_search COLD DIR chaos/search DEPS chaos_check chaos_fault chaos_experiment)
 rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal kv wire cp ap node caller chaos_fault)
 rift_module(chaos_run    WARM DIR chaos/run
                          DEPS topology causal kv wire cp caller history chaos_sim chaos_load chaos_check chaos_fault
@@ -89,7 +89,7 @@ rift_module(chaos_live   WARM DIR chaos/live
 rift_module(bench DEPS topology kv client admin cluster history chaos_check chaos_experiment chaos_live
                   PRIVATE rift_proto_stubs)
 rift_module(chaos_stores COLD DIR chaos/stores
-                         DEPS history caller cluster chaos_load chaos_check chaos_experiment chaos_live chaos_report
+                         DEPS history caller cluster chaos_load chaos_check chaos_fault chaos_experiment chaos_live chaos_report
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_lab    COLD DIR chaos/lab
                          DEPS topology raft kv wire cp ap caller history chaos_load chaos_check chaos_fault chaos_experiment

@@ -61,12 +61,13 @@ class Supervisor {
   Result<void> start_all();  // all nodes at the same time; fails if one runs
   // Sends SIGKILL. The kernel keeps what the node had written and not synced; see lose_power().
   Result<void> kill(NodeId node);
-  Result<void> kill_together(const std::vector<NodeId>& nodes);  // none sees the end of another
-  Result<void> stop(NodeId node);                                // SIGTERM, then SIGKILL after stop_limit
-  Result<void> pause(NodeId node);                               // SIGSTOP; returns when all its threads have stopped
-  Result<void> resume(NodeId node);                              // SIGCONT
-  Result<void> restart(NodeId node);                             // stops the node first if it runs
-  void stop_all();                                               // kills the nodes instead if the folder was lost
+  // No node sees the end of another.
+  Result<void> kill_together(const std::vector<NodeId>& nodes);
+  Result<void> stop(NodeId node);     // SIGTERM, then SIGKILL after stop_limit
+  Result<void> pause(NodeId node);    // SIGSTOP; returns when all its threads have stopped
+  Result<void> resume(NodeId node);   // SIGCONT
+  Result<void> restart(NodeId node);  // stops the node first if it runs
+  void stop_all();                    // kills the nodes instead if the folder was lost
 
   // These need `node_faults`. A node keeps the offset of its wall clock and the fault of its disk
   // when it is restarted. Each call replaces the last one.

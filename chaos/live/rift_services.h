@@ -1,5 +1,5 @@
 // Runs the user's services beside a local RiftKV cluster. Each instance reaches its node by a link
-// of its own, at the placeholders of docs/guides/test-your-program.md. Nothing records its requests.
+// of its own, at the placeholders of docs/guides/test-your-program.md. Its requests are unrecorded.
 #pragma once
 
 #include "chaos/live/local_cluster.h"

@@ -38,7 +38,7 @@ std::string sizes_of(const fault::Cut& cut) {
 // "18 links between us and eu".
 std::string links_named(const fault::Links& links, const Geography& geography) {
   const auto is_reply = [](const fault::Link& link) { return link.to == NodeId(); };
-  const auto is_of_clients = [&](const fault::Link& link) { return is_reply(link) || link.from == NodeId(); };
+  const auto is_of_clients = [&](const fault::Link& link) { return is_reply(link) != (link.from == NodeId()); };
   if (!links.empty() && std::ranges::all_of(links, is_of_clients)) {
     std::set<NodeId> ends;
     for (const fault::Link& link : links) ends.insert(std::max(link.from, link.to));

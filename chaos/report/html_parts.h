@@ -38,7 +38,7 @@ std::string isolation_html(const Story& story);  // the anomalies of transaction
 std::string promises_html(const Story& story);   // what was promised and what was seen
 std::string verdicts_html(const Story& story);   // the figures behind it
 std::string course_html(const Story& story);     // speed, old values, hints and leaders over time
-std::string lanes_html(const Story& story);      // what the services and programs did, and their logs
+std::string lanes_html(const Story& story);      // what the services and programs did
 std::string faults_html(const Story& story);
 std::string source_html(const Story& story);  // the experiment, and how to repeat it
 

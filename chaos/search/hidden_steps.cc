@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration exposure_grain = std::chrono::milliseconds(500);  // that of drawn times
 constexpr Duration comeback_time = std::chrono::seconds(1);          // of a process that was killed
-constexpr std::uint32_t assumed_clusters = 12;                       // each has its leader and draws
+constexpr std::uint32_t assumed_clusters = 12;                       // each has a leader
 
 // What one step does in an assumed cluster.
 struct Footprint {

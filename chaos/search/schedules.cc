@@ -73,7 +73,7 @@ constexpr double service_fault_share = 0.25;
 enum class Trap : std::uint8_t { none, lost_reply, crash, lagging_replica };
 constexpr Trap traps[] = {Trap::lost_reply, Trap::none, Trap::lagging_replica, Trap::crash};
 constexpr std::size_t springs_max = 3;             // resets or kills of one trap
-constexpr Duration spring_pause_min = seconds(2);  // in which the application gets back to work
+constexpr Duration spring_pause_min = seconds(2);  // for the application to resume
 constexpr Duration lag_time = seconds(4);          // of each node
 constexpr std::uint32_t lagging_nodes_max = 3;
 

@@ -16,9 +16,9 @@ constexpr std::string_view probe_prefix = "probe:";
 // error if a client cannot write, or cannot read back what it wrote.
 Result<std::vector<std::string>> probe_writes(StoreCluster& cluster, const std::string& level);
 
-// Writes a key through each client, and waits a few seconds until the keys of one round are on every
-// node. Earlier rounds count too, because a replica may lag. Returns the obstacle, or an empty
-// string. `round` must be new.
+// Writes a key through each client, and waits a few seconds until the keys of one round are on
+// every node. Earlier rounds count too, because a replica may lag. Returns the obstacle, or an
+// empty string. `round` must be new.
 using ProbeRounds = std::vector<std::vector<std::string>>;  // the keys that were written
 Result<std::string> probe_agreement(StoreCluster& cluster, const std::string& level, std::uint64_t round,
                                     ProbeRounds& written);

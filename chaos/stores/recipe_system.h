@@ -95,9 +95,9 @@ class RecipeSystem final : public experiment::System {
   Watch watch_;
   Time next_report_{};
   std::uint64_t recovery_probes_ = 0;
-  std::optional<Result<void>> recovery_;  // after the load, for all levels
-  bool has_other_writers_ = false;        // servers of the user's may still write while dumps are taken
-  Duration waited_in_vain_{};             // for the store to recover
+  std::optional<Result<void>> recovery_;                    // after the load, for all levels
+  bool has_other_writers_ = false;                          // they may write while dumps are taken
+  Duration waited_in_vain_{};                               // for the store to recover
   std::map<std::string, std::vector<std::string>> broken_;  // what the probe found, by keyspace
 };
 

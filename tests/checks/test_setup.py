@@ -52,9 +52,10 @@ for name in g++ cmake ninja ccache mold protoc python3; do ln -s /bin/true "$4/b
 class Machine:
     def __init__(self, home: Path) -> None:
         self.home = home
-        for folder in ("bin", "scripts", "tests/redis"):
+        for folder in ("bin", "scripts", "tests/redis", "tests/clients"):
             (home / folder).mkdir(parents=True)
-        for name in ("scripts/setup", "environment.yml", "tests/redis/package-lock.json", "tests/redis/requirements.txt"):
+        for name in ("scripts/setup", "environment.yml", "tests/redis/package-lock.json", "tests/redis/requirements.txt",
+                     "tests/clients/requirements.txt"):
             shutil.copy(TOP / name, home / name)
         (home / "scripts/environment").write_text("RIFT_PYTHON_DIR=$HOME/bin\n")
         for name, text in STAND_INS.items():
@@ -76,7 +77,8 @@ class Machine:
     def is_complete(self) -> bool:
         return all((self.home / name).exists() for name in (
             "installed", "build/tools/usr/bin/promtool", "build/tools/usr/sbin/haproxy", "build/queues/rq",
-            "build/tools/usr/lib/any-linux-gnu/libhelp.so", "tests/redis/node_modules/installed.json"))
+            "build/tools/usr/lib/any-linux-gnu/libhelp.so", "tests/redis/node_modules/installed.json",
+            "build/patchers/requirements.txt"))
 
 
 @pytest.mark.parametrize("how", ["failing", "killing"])

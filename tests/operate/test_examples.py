@@ -12,7 +12,7 @@ from clusters import Cluster, Shell
 # In this order, on a local cluster. `$ ...` is a command that prepares the next example.
 ON_A_LOCAL_CLUSTER = """
 version; manual; completion; config default; config check; config explain; certs init; certs node; certs client
-chaos list; chaos show; chaos explain; chaos new
+chaos list; chaos show; chaos explain; chaos new; chaos example
 cluster up; cluster status; cluster ls; keyspace create; $ rift keyspace create bank --mode cp --copies 3
 add; remove; put; cas; get; mget; scan; incr; txn; export; del; import
 $ rift put --ks bank acct:1 1; backup create; backup ls; backup verify; backup restore
@@ -28,11 +28,11 @@ $ rift cluster up --faults; cluster clock; cluster disk; cluster power-loss; clu
 $ rift cluster up --name class --nodes 1 && rift cluster down --name class; cluster rm
 """
 ON_A_CLOSED_CLUSTER = "auth add; auth ls; auth grant; auth revoke; auth rotate; auth rm"
-# These need fixed ports, other machines, a dead node, a calm machine or much time, or they do not
-# end. Only the options of their examples are checked.
+# These need fixed ports, other machines, a dead node, downloads, a calm machine or much time, or they
+# do not end. Only the options of their examples are checked.
 NOT_RUN = """
 demo; check; lab; serve; watch; top; sim; init; invite; join; cluster init; chaos run; chaos matrix; chaos doctor
-chaos sweep; chaos explore; chaos shrink; members add; members remove; members promote; members replace; members recover
+chaos install; chaos sweep; chaos explore; chaos shrink; members add; members remove; members promote; members replace; members recover
 bench failover; bench rolling; bench catch-up; bench split; bench heal
 """
 

@@ -41,7 +41,7 @@ class Trials {
   std::optional<Response> ask(NodeId node, caller::Operation operation);
   Term term_of(const std::string& keyspace);
   bool leads(NodeId node, const std::string& keyspace);
-  std::map<ClientId, std::size_t> dedup_row_sizes(PartitionId partition);  // the largest of all copies
+  std::map<ClientId, std::size_t> dedup_row_sizes(PartitionId partition);  // the largest copies
 
   sim::Cluster& cluster_;
   std::function<void(NodeId)> on_down_;
