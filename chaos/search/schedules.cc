@@ -68,8 +68,8 @@ const Form service_forms[] = {
 constexpr double service_fault_share = 0.25;
 
 // Random faults rarely meet the moment between a commit and its reply, or between two writes, and
-// rarely leave a replica behind while writes go on. Traps make these moments long. Consecutive seeds
-// take them in turn, so that a short search tries each.
+// rarely leave a replica behind while writes go on. Traps make these moments long. Consecutive
+// seeds take them in turn, so that a short search tries each.
 enum class Trap : std::uint8_t { none, lost_reply, crash, lagging_replica };
 constexpr Trap traps[] = {Trap::lost_reply, Trap::none, Trap::lagging_replica, Trap::crash};
 constexpr std::size_t springs_max = 3;             // resets or kills of one trap

@@ -32,8 +32,8 @@ ON_A_CLOSED_CLUSTER = "auth add; auth ls; auth grant; auth revoke; auth rotate; 
 # do not end. Only the options of their examples are checked.
 NOT_RUN = """
 demo; check; lab; serve; watch; top; sim; init; invite; join; cluster init; chaos run; chaos matrix; chaos doctor
-chaos install; chaos sweep; chaos explore; chaos shrink; members add; members remove; members promote; members replace; members recover
-bench failover; bench rolling; bench catch-up; bench split; bench heal
+chaos install; chaos sweep; chaos explore; chaos shrink; members add; members remove; members promote; members replace
+members recover; bench failover; bench rolling; bench catch-up; bench split; bench heal
 """
 
 
