@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "base/overloaded.h"
+#include "base/text.h"
 #include "chaos/experiment/regions.h"
 #include "topology/durability.h"
 
