@@ -12,7 +12,8 @@ from runs import RECIPES, STORES, TOP, Run
 
 SLOW_REPLIES = '{at = "1s", for = "9s", delay = "all > c", by = "200ms", jitter = "100ms"}'
 FAULTS = {
-    "retry": SLOW_REPLIES + ', {at = "3s", for = "1s", reset = "c / all", repeat = {times = 3, every = "3s"}}',
+    # Without its standbys, the primary holds every commit.
+    "retry": '{at = "3s", for = "3s", pause = "follower, follower"}, {at = "5s", for = "1s", reset = "c / all"}',
     "standby": '{at = "1s", for = "14s", delay = "leader > rest", by = "50ms"}, {at = "1s", for = "14s", delay = "n3 / rest", '
                'by = "400ms"}',
     "crash": SLOW_REPLIES + ', {at = "3s", for = "1s", kill = "shop", repeat = {times = 2, every = "6s"}}',
