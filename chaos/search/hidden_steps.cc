@@ -9,9 +9,8 @@
 namespace rift::chaos::search {
 namespace {
 
-constexpr Duration exposure_grain = std::chrono::milliseconds(500);  // that of drawn times
-constexpr Duration comeback_time = std::chrono::seconds(1);          // of a process that was killed
-constexpr std::uint32_t assumed_clusters = 12;                       // each has a leader
+constexpr Duration comeback_time = std::chrono::seconds(1);  // of a process that was killed
+constexpr std::uint32_t assumed_clusters = 12;               // each has a leader
 
 // What one step does in an assumed cluster.
 struct Footprint {
@@ -34,7 +33,7 @@ std::vector<Footprint> footprints_of(const experiment::Experiment& experiment, s
     const auto injections = injections_of(step, experiment, cluster, rng);
     if (!injections) continue;
     const bool is_instant = step.action == experiment::Action::reset;
-    Footprint one{.from = step.at, .to = is_instant ? step.at + exposure_grain : experiment.end_of(step)};
+    Footprint one{.from = step.at, .to = is_instant ? step.at + Duration(1) : experiment.end_of(step)};
     one.is_cut = step.action == experiment::Action::cut;
     for (const experiment::Injection& injection : *injections) {
       for (const NodeId node : fault::nodes_of(injection.applied)) one.nodes.push_back(node);
@@ -67,9 +66,12 @@ bool is_exposed_at(Duration time, const Footprint& step, const std::vector<Footp
   return std::ranges::any_of(step.nodes, is_running) || std::ranges::any_of(step.links, is_open);
 }
 
+// A step can only become exposed when it begins, or when another one ends.
 bool is_hidden(const Footprint& step, const std::vector<Footprint>& all) {
-  for (Duration time = step.from; time < step.to; time += exposure_grain) {
-    if (is_exposed_at(time, step, all)) return false;
+  std::set<Duration> times{step.from};
+  for (const Footprint& other : all) times.insert({other.to, other.stopped_until.value_or(other.to)});
+  for (const Duration time : times) {
+    if (time >= step.from && time < step.to && is_exposed_at(time, step, all)) return false;
   }
   return !step.nodes.empty() || !step.links.empty();
 }
