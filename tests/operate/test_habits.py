@@ -50,8 +50,7 @@ def test_quorum_means_majority_in_every_flag_for_a_level(rift: Shell) -> None:
     eventually(lambda: levels() == [("majority", "one")], "the keyspace reads at MAJORITY")
     rift("keyspace alter levels --read One --write quorum")
     eventually(lambda: levels() == [("one", "majority")], "the keyspace writes at MAJORITY")
-    # Its exit code depends on whether a request finishes in that time.
-    assert "0 not done" in rift.attempt("bench --ks carts --mode ap -c QUORUM --keys 10 --duration 200ms --warmup 0s").stdout
+    rift("bench --ks carts --mode ap -c QUORUM --keys 10 --duration 200ms --warmup 0s")
 
 
 def test_put_shows_its_timestamp_only_on_request(rift: Shell) -> None:
