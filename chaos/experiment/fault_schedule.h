@@ -45,7 +45,7 @@ class FaultSchedule {
     friend auto operator<=>(const Event&, const Event&) = default;
   };
   struct Active {
-    std::size_t injected;          // index in struck_
+    std::size_t injected;          // index in injected_
     fault::Fault fault;            // as shown
     bool is_on_instances = false;  // the services carry it out, not the system
   };

@@ -22,7 +22,7 @@ struct Lane {
     Activity activity = Activity::idle;
   };
   std::string service;            // empty for a program
-  std::string name;               // "shop(n2)", "load 1 (n2)"
+  std::string name;               // "shop(n2)", "program 1 (n2)"
   std::vector<std::string> logs;  // paths from the directory of the report
   std::vector<Period> periods{};  // in order
 

@@ -111,7 +111,7 @@ struct ChangeMembers {  // begins at once, and ends by itself
 // it; see chaos/experiment/injection.h.
 struct OfServices {
   std::string text;      // "kill shop(n1)"
-  std::string sentence;  // "shop(n1) was killed"
+  std::string sentence;  // "the service shop(n1) was killed"
   friend bool operator==(const OfServices&, const OfServices&) = default;
 };
 using Fault = std::variant<Cut, Delay, Loss, Limit, Garble, Reset, Kill, PowerLoss, Pause, Restart, StepClock, Disk,

@@ -24,7 +24,7 @@ class Programs {
   using Launch = std::function<Result<cluster::ProcessTree>(NodeId, cluster::ProcessOptions)>;
   struct Options {
     std::string folder;                     // for their output and histories
-    std::string shared_dir;                 // for their own files; it must not exist yet
+    std::string shared_dir;                 // for their own files, and the services'
     bool has_check = false;                 // then they need no history
     Launch launch = nullptr;                // null: as any other process
     const ServiceHost* services = nullptr;  // the commands get their addresses

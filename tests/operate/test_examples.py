@@ -28,8 +28,8 @@ $ rift cluster up --faults; cluster clock; cluster disk; cluster power-loss; clu
 $ rift cluster up --name class --nodes 1 && rift cluster down --name class; cluster rm
 """
 ON_A_CLOSED_CLUSTER = "auth add; auth ls; auth grant; auth revoke; auth rotate; auth rm"
-# These need fixed ports, other machines, a dead node, downloads, a calm machine or much time, or they
-# do not end. Only the options of their examples are checked.
+# These need fixed ports, other machines, a dead node, downloads, a calm machine or much time, or
+# they do not end. Only the options of their examples are checked.
 NOT_RUN = """
 demo; check; lab; serve; watch; top; sim; init; invite; join; cluster init; chaos run; chaos matrix; chaos doctor
 chaos install; chaos sweep; chaos explore; chaos shrink; members add; members remove; members promote; members replace

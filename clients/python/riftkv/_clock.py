@@ -18,7 +18,7 @@ T = TypeVar("T")
 LOOP_LAG_MAX = 1.0  # an event loop whose clock is further off has a false one
 EARLY_MAX = 0.02  # an event loop rounds its times
 
-# freezegun also replaces the functions of `time` in the variables of a module, but not inside a partial.
+# freezegun also replaces `time`'s functions in a module's variables, but not in a partial.
 monotonic: Callable[[], float] = functools.partial(time.monotonic)
 monotonic_ns: Callable[[], int] = functools.partial(time.monotonic_ns)
 _system_time: Callable[[], float] = functools.partial(time.time)

@@ -41,7 +41,8 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     if has_green_threads():
         return asyncio.SelectorEventLoop(importlib.import_module("gevent.selectors").GeventSelector())
     monkey = sys.modules.get("gevent.monkey")
-    if monkey and monkey.is_module_patched("selectors"):  # gevent's works only on the thread that creates it
+    # gevent's selector works only on the thread that creates it.
+    if monkey and monkey.is_module_patched("selectors"):
         return asyncio.SelectorEventLoop(monkey.get_original("selectors", "DefaultSelector")())
     return asyncio.new_event_loop()
 

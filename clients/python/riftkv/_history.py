@@ -71,7 +71,7 @@ def _asked(step: kv.Operation | kv.Step) -> Line:
     elif verb == "increment":
         line["value"][1] = message.delta
     elif verb == "delete_range":
-        # Keys that are no text are recorded in another order. Then any key of the keyspace may be deleted.
+        # Binary keys are recorded in another order, so any key of the keyspace may be deleted.
         is_ordered = all(_key(bound) == _text(bound) for bound in (step.key, message.end))
         if is_ordered:
             line["base"] = _key(message.end)

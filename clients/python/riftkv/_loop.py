@@ -70,7 +70,8 @@ class _Job:
 class Loop:
     def __init__(self) -> None:
         self.events = new_event_loop()
-        if isinstance(self.events, asyncio.BaseEventLoop):  # other loops do not ask the module `time`
+        # Other loops do not ask the module `time`.
+        if isinstance(self.events, asyncio.BaseEventLoop):
             setattr(self.events, "time", monotonic)
         self._is_green = has_green_threads()
         self._process = os.getpid()
@@ -124,7 +125,7 @@ class Loop:
             if refusal := self._refusal():
                 work.close()
                 raise refusal
-            # A greenlet may be interrupted wherever it waits, as by gevent.Timeout. So none enters gRPC.
+            # gevent.Timeout can interrupt a greenlet wherever it waits, so none enters gRPC.
             if lines is None or self._is_green:
                 self.post(job.start)
                 return job.result()

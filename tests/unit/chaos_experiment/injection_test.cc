@@ -89,6 +89,19 @@ TEST(ServiceFile, NamesEachMistake) {
   }
 }
 
+TEST(ServiceFile, RefusesTooManyInstancesAndServicesThatNothingJudges) {
+  std::string more;
+  for (int i = 0; i < 14; ++i)
+    more += ", {name = 's" + std::to_string(i) + "', on = 'all', command = 'a', ready = 'b'}";
+  EXPECT_TRUE(with_services("kill = 'n1'", more + ", {name = 'x', command = 'a', ready = 'b'}"));
+  const auto crowded = with_services("kill = 'n1'", more + ", {name = 'x', on = 'all', command = 'a', ready = 'b'}");
+  ASSERT_FALSE(crowded);
+  EXPECT_THAT(crowded.error().detail, HasSubstr("more than 32 instances"));
+  const auto unjudged = parse_experiment("service = [{name = 'x', command = 'a', ready = 'b'}]", "e");
+  ASSERT_FALSE(unjudged);
+  EXPECT_THAT(unjudged.error().detail, HasSubstr("nothing would judge the services"));
+}
+
 TEST(Lane, CountsOnlyShortPausesAsWork) {
   Lane lane;
   for (std::int64_t ms = 0; ms <= 3000; ms += 100) {
