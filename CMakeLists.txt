@@ -34,6 +34,7 @@ rift_module(topology)
 rift_module(raft)
 rift_module(causal)
 rift_module(rows)
+rift_module(table      COLD)
 rift_module(kv         DEPS env topology)
 rift_module(access     DEPS topology PRIVATE OpenSSL::Crypto)
 rift_module(history    DEPS env topology kv)
@@ -69,7 +70,7 @@ rift_module(chaos_experiment COLD DIR chaos/experiment
                          DEPS topology kv caller history chaos_check chaos_fault chaos_load
                          PRIVATE tomlplusplus::tomlplusplus)
 rift_module(chaos_report COLD DIR chaos/report
-                         DEPS history chaos_check chaos_fault chaos_experiment
+                         DEPS table history chaos_check chaos_fault chaos_experiment
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(chaos_search COLD DIR chaos/search DEPS chaos_check chaos_fault chaos_experiment)
 rift_module(chaos_sim    DIR chaos/sim DEPS env topology causal kv wire cp ap node caller chaos_fault)
@@ -100,7 +101,7 @@ rift_module(chaos_lab_host COLD DIR chaos/lab_host
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
                          common/read_text
-                DEPS rows env topology kv access health caller client transport server admin cluster backup bench history
+                DEPS rows table env topology kv access health caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
                      chaos_lab chaos_lab_host chaos_search chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)

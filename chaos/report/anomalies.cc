@@ -8,9 +8,9 @@
 #include <nlohmann/json.hpp>
 
 #include "base/text.h"
-#include "chaos/report/columns.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <fmt/core.h>
 
-#include "chaos/report/columns.h"
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

@@ -3,7 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "chaos/report/cart_pages.h"
-#include "chaos/report/columns.h"
+#include "chaos/report/words.h"
 
 namespace rift::chaos::report {
 namespace {

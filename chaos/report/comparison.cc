@@ -10,7 +10,6 @@
 
 #include "base/text.h"
 #include "chaos/report/application.h"
-#include "chaos/report/columns.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/control.h"
 #include "chaos/report/fault_words.h"
@@ -21,6 +20,7 @@
 #include "chaos/report/objects.h"
 #include "chaos/report/region_table.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

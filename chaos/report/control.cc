@@ -6,11 +6,11 @@
 #include <fmt/ranges.h>
 
 #include "base/text.h"
-#include "chaos/report/columns.h"
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/objects.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

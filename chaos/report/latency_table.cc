@@ -5,10 +5,10 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
-#include "chaos/report/columns.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

@@ -7,12 +7,12 @@
 
 #include "base/node_list.h"
 #include "base/text.h"
-#include "chaos/report/columns.h"
 #include "chaos/report/comparison.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/leadership.h"
 #include "chaos/report/svg.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

@@ -4,7 +4,6 @@
 
 #include "chaos/report/anomalies.h"
 #include "chaos/report/application.h"
-#include "chaos/report/columns.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/figures.h"
@@ -14,6 +13,7 @@
 #include "chaos/report/region_table.h"
 #include "chaos/report/story.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

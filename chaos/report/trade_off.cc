@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "chaos/report/columns.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/words.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

@@ -7,8 +7,11 @@
 #include <vector>
 
 #include "chaos/check/row.h"
+#include "table/width.h"
 
 namespace rift::chaos::report {
+
+using table::ended_line, table::fitted, table::wrapped;
 
 std::string percent(double ratio);                // rounded down: 99.96 % is not 100 %
 std::string answered(const check::Tally& tally);  // the share as percent; "-": nothing was counted

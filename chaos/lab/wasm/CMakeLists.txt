@@ -33,7 +33,7 @@ target_precompile_headers(rift_pch PRIVATE <algorithm> <chrono> <deque> <functio
 
 foreach(folder
     src/base src/env src/topology src/raft src/causal src/rows src/kv src/history src/replica src/wire src/cp src/ap
-    src/caller src/node
+    src/caller src/node src/table
     chaos/check chaos/fault chaos/load chaos/experiment chaos/report chaos/sim chaos/run chaos/lab)
   string(REGEX REPLACE "^src/" "" name "${folder}")
   string(REPLACE "/" "_" name "${name}")

@@ -1,10 +1,10 @@
-#include "chaos/report/columns.h"
+#include "table/width.h"
 
 #include <algorithm>
 
 #include "base/utf8.h"
 
-namespace rift::chaos::report {
+namespace rift::table {
 namespace {
 
 // Removes the first character from `text`, which must not be empty.
@@ -14,7 +14,6 @@ std::string_view take_symbol(std::string_view& text) {
   return symbol;
 }
 
-// East Asian characters and emoji take two columns.
 std::size_t width_of_symbol(std::string_view symbol) {
   if (symbol.size() == 4) return 2;
   if (symbol.size() != 3) return 1;
@@ -25,25 +24,28 @@ std::size_t width_of_symbol(std::string_view symbol) {
   return is_wide ? 2 : 1;
 }
 
+}  // namespace
+
 std::size_t width_of(std::string_view text) {
   std::size_t width = 0;
   while (!text.empty()) width += width_of_symbol(take_symbol(text));
   return width;
 }
 
-}  // namespace
+std::string clipped(std::string_view text, std::size_t columns) {
+  if (width_of(text) <= columns) return std::string(text);
+  std::string out;
+  for (std::size_t used = 0;;) {
+    const std::string_view symbol = take_symbol(text);
+    used += width_of_symbol(symbol);
+    if (used >= columns) return out + "\xE2\x80\xA6";
+    out += symbol;
+  }
+}
 
 std::string fitted(std::string_view text, std::size_t columns) {
-  const std::size_t width = width_of(text);
-  if (width < columns) return std::string(text) + std::string(columns - width, ' ');
-  std::string out;
-  std::size_t used = 0;
-  while (true) {
-    const std::string_view symbol = take_symbol(text);
-    if (used + width_of_symbol(symbol) + 2 > columns) break;
-    out += symbol, used += width_of_symbol(symbol);
-  }
-  return out + "\xE2\x80\xA6" + std::string(columns - used - 1, ' ');
+  const std::string shown = clipped(text, columns - 1);
+  return shown + std::string(columns - width_of(shown), ' ');
 }
 
 std::string ended_line(std::string line) {
@@ -74,4 +76,4 @@ std::string wrapped(std::string_view text, std::size_t columns, std::size_t inde
   return out;
 }
 
-}  // namespace rift::chaos::report
+}  // namespace rift::table
