@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -65,37 +64,37 @@ std::string anomaly_text(const Anomaly& anomaly) {
 }
 
 // The transactions stand in a column, and the last arrow returns on the left.
-std::string cycle_svg(const Anomaly& anomaly) {
+Html cycle_svg(const Anomaly& anomaly) {
   constexpr std::size_t pitch = 84, box = 36;
   const std::size_t drawn = drawn_of(anomaly);
-  std::string svg = fmt::format("<svg viewBox='0 0 1000 {}' role='img' aria-label='A cycle of {} transactions'>",
-                                drawn * pitch + 4, anomaly.transactions.size());
+  Html svg = markup("<svg viewBox='0 0 1000 {}' role='img' aria-label='A cycle of {} transactions'>", drawn * pitch + 4,
+                    anomaly.transactions.size());
   for (std::size_t i = 0; i < drawn; ++i) {
     const std::size_t top = 2 + i * pitch;
     const bool is_last = i + 1 == drawn;
     const Anomaly::Edge& edge = anomaly.cycle[i];
-    svg += fmt::format(
+    svg += markup(
         "<rect class='sheet' x='44' y='{}' width='950' height='{}' rx='8'/>"
         "<text class='title' x='58' y='{}'>T{}<tspan class='name' dx='12'>{}</tspan></text>"
         "<path class='{}' d='M80 {}{}'/><text class='event' x='96' y='{}'>{}{}{}</text>",
-        top, box, top + 23, anomaly.transactions[i].index, escaped(anomaly.transactions[i].steps, 120),
+        top, box, top + 23, anomaly.transactions[i].index, excerpt(anomaly.transactions[i].steps, 120),
         edge.dependency == check::Dependency::rw ? "strike" : "arrow", top + box,
         is_last ? "v42H10V20H42m-8 -6l8 6l-8 6" : "v46m-6 -8l6 8l6 -8", top + box + 27, to_string(edge.dependency),
-        edge.key.empty() ? "" : " on " + escaped(edge.key, 60),
+        edge.key.empty() ? Html() : markup(" on {}", excerpt(edge.key, 60)),
         is_last ? fmt::format(", {}back to T{}", tell_undrawn(anomaly), anomaly.transactions.front().index) : "");
   }
   return svg + "</svg>";
 }
 
-std::string anomaly_html(const Anomaly& anomaly, const std::string& label) {
+Html anomaly_html(const Anomaly& anomaly, const std::string& label) {
   const bool is_cycle = !anomaly.cycle.empty();
-  std::string items;
+  Html items;
   for (std::size_t i = 0; i < drawn_of(anomaly); ++i) {
     const auto& [index, steps] = anomaly.transactions[i];
-    items += "<li>" + escaped(is_cycle ? anomaly.sentences[i] + '.' : fmt::format("T{}: {}", index, steps)) + "</li>";
+    items += markup("<li>{}</li>", is_cycle ? anomaly.sentences[i] + '.' : fmt::format("T{}: {}", index, steps));
   }
-  return fmt::format("{}<ul>{}</ul><p>{}</p>", is_cycle ? picture_html(label, cycle_svg(anomaly)) : "", items,
-                     is_cycle ? std::string(cycle_moral) : escaped(capitalized(anomaly.sentences.front())) + '.');
+  return markup("{}<ul>{}</ul><p>{}</p>", is_cycle ? scrollable(label, cycle_svg(anomaly)) : Html(), items,
+                is_cycle ? excerpt(cycle_moral) : markup("{}.", capitalized(anomaly.sentences.front())));
 }
 
 }  // namespace
@@ -138,22 +137,22 @@ std::string isolation_json(const IsolationReport& report) {
   return value.dump(-1, ' ', false, Object::error_handler_t::replace);
 }
 
-std::string isolation_html(const Story& story) {
-  std::string content;
+Html isolation_html(const Story& story) {
+  Html content;
   for (const check::Row& row : story.results.rows) {
     const IsolationReport& report = row.measured.isolation;
     if (report.transactions == 0) continue;
-    content += fmt::format(
-        "<h3>{}</h3><p>{}. {}</p>", keyspace_html(row), tell_transactions(report),
-        report.anomalies.empty() ? "No anomaly was found." : "A transaction's number is its index in history.jsonl.");
+    content += markup("<h3>{}</h3><p>{}. {}</p>", keyspace_html(row), tell_transactions(report),
+                      report.anomalies.empty() ? Literal("No anomaly was found.")
+                                               : Literal("A transaction's number is its index in history.jsonl."));
     for (const Anomaly& anomaly : report.anomalies) {
       const std::string title = anomaly_title(anomaly, report);
-      const std::string body = anomaly_html(anomaly, row.keyspace + ": " + title);
-      content += &anomaly == &report.anomalies.front() ? fmt::format("<p class='lead'>{}</p>{}", title, body)
+      const Html body = anomaly_html(anomaly, row.keyspace + ": " + title);
+      content += &anomaly == &report.anomalies.front() ? markup("<p class='lead'>{}</p>{}", title, body)
                                                        : details_html(title, body);
     }
   }
-  return content.empty() ? "" : section_html("Isolation of transactions", content);
+  return content.empty() ? Html() : section_html("Isolation of transactions", content);
 }
 
 }  // namespace rift::chaos::report

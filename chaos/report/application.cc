@@ -7,7 +7,6 @@
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -51,24 +50,24 @@ std::string transcript_of(const check::ApplicationVerdict& application) {
 std::string application_text(const Story& story, const TableOptions& options) {
   if (!story.results.application) return {};
   const check::ApplicationVerdict& application = *story.results.application;
-  std::string text =
-      ended_line(fmt::format("Application on {}: {}", story.store(),
-                             verdict_cell(application.verdict, to_string(application.verdict).size() + 1, options)));
+  Table verdict{.columns = {{}, {}}, .is_trimmed = true};
+  verdict.add({fmt::format("Application on {}:", story.store()), verdict_cell(application.verdict, options)});
+  std::string text = terminal(verdict);
   for (const std::string& reason : application.reasons)
     text += "  " + wrapped(printable(reason), application_width - 2, 2) + '\n';
   return text + transcript_of(application);
 }
 
-std::string application_html(const Story& story) {
+Html application_html(const Story& story) {
   if (!story.results.application) return {};
   const check::ApplicationVerdict& application = *story.results.application;
-  std::string content;
-  for (const std::string& reason : application.reasons) content += "<p>" + escaped(capitalized(reason)) + "</p>";
-  const std::string lines = escaped_lines(prompted_command(application), std::string::npos) +
-                            escaped_lines(application.output, std::string::npos);
-  if (!lines.empty()) content += "<pre tabindex='0'>" + lines + "</pre>";
-  return fmt::format("<section class='card say application'><h2>Application <small>on {}</small>{}</h2>{}</section>",
-                     escaped(story.store()), chip_html(application.verdict), content);
+  Html content;
+  for (const std::string& reason : application.reasons) content += markup("<p>{}</p>", capitalized(reason));
+  const Html lines =
+      excerpt_lines(prompted_command(application), table::whole) + excerpt_lines(application.output, table::whole);
+  if (!lines.empty()) content += markup("<pre tabindex='0'>{}</pre>", lines);
+  return markup("<section class='card say application'><h2>Application <small>on {}</small>{}</h2>{}</section>",
+                story.store(), chip_html(application.verdict), content);
 }
 
 }  // namespace rift::chaos::report

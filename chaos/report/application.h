@@ -7,9 +7,8 @@
 
 namespace rift::chaos::report {
 
-// Each is empty if the run has no such verdict.
+// Empty if the run has no such verdict.
 std::string application_text(const Story& story, const TableOptions& options);  // whole lines
-std::string application_html(const Story& story);
 
 // The command and the end of the output, as printable lines that begin with four spaces.
 std::string transcript_of(const check::ApplicationVerdict& application);

@@ -58,6 +58,5 @@ constexpr std::array<std::array<std::string_view, 2>, 3> cap_letters = {{
 }};
 
 std::string cart_story_text(const experiment::CartStory& story);  // in lines of at most 78 columns
-std::string cart_story_html(const experiment::CartStory& story);  // the top of report.html
 
 }  // namespace rift::chaos::report

@@ -3,7 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "chaos/report/cart_pages.h"
-#include "chaos/report/words.h"
+#include "chaos/report/layout.h"
 
 namespace rift::chaos::report {
 namespace {

@@ -20,49 +20,48 @@
 #include "chaos/report/objects.h"
 #include "chaos/report/region_table.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
 
-struct Column {
-  std::string_view upper;  // the two lines of its head
-  std::string_view lower;
-  std::size_t width;  // in a terminal
-};
-constexpr std::array<Column, 6> compared = {{{"majority", "served", 9},
-                                             {"write", "outage", 11},
-                                             {"minority", "reads", 9},
-                                             {"minority", "writes", 9},
-                                             {"stale", "reads", 7},
-                                             {"lost", "writes", 7}}};
+using table::markdown;
+
 constexpr std::array compared_guarantees = {Guarantee::linearizable, Guarantee::durable};
-constexpr std::size_t level_width = 15;
-constexpr std::size_t verdict_width = 13;
+constexpr std::size_t level_width = 14;
 constexpr std::size_t comparison_width = 79;
 
-// In the order of `compared`.
-Cells compared_cells(const Story& story, const check::Row& row) {
-  const check::Measured& m = row.measured;
-  return {answered(m.majority.all),    write_outage_figure(m), answered(m.minority.reads),
-          answered(m.minority.writes), stale_figure(m),        lost_figure(row, story.costs_of(row))};
+// The columns that a terminal and the pages share.
+Table compared_columns() {
+  return {.columns = {{.width = level_width},
+                      {"verdict", 12},
+                      {"majority\nserved", 8},
+                      {"write\noutage", 10},
+                      {"minority\nreads", 8},
+                      {"minority\nwrites", 8},
+                      {"stale\nreads", 6},
+                      {"lost\nwrites", 6}},
+          .title = "Comparison",
+          .inset = 2,
+          .rule = comparison_width,
+          .is_trimmed = true};
 }
 
-Cells compared_heads() {
-  Cells heads{"store and level", "verdict"};
-  for (const Column& column : compared) heads.push_back(fmt::format("{} {}", column.upper, column.lower));
-  heads.insert(heads.end(), {"linearizable", "durable"});
-  return heads;
+// `cells` has the name and the verdict. Appends the figures.
+Cells with_figures(Cells cells, const Story& story, const check::Row& row) {
+  const check::Measured& m = row.measured;
+  cells.insert(cells.end(), {answered(m.majority.all), write_outage_figure(m), answered(m.minority.reads),
+                             answered(m.minority.writes), stale_figure(m), lost_figure(row, story.costs_of(row))});
+  return cells;
 }
 
 // A store that did not run has the default.
 Duration grace_of(const Story& story) { return story.timeline.grace(); }
 
-std::string comparison_note(const Story& story) {
+std::string comparison_note(std::span<const Story> stories) {
   return fmt::format(
       "Write outage: the longest time in which the majority side served no write. Minority reads and writes: the share "
       "served. {} {} {}",
-      figures_note(story), lower_bound_note, overwritten_note);
+      figures_note(*std::ranges::max_element(stories, {}, grace_of)), lower_bound_note, overwritten_note);
 }
 
 std::string level_of(const check::Row& row) {
@@ -78,28 +77,59 @@ std::string promise_text(const Promise& promise) {
   return fmt::format("{} ({})", to_string(promise.seen), promise.is_made ? "guaranteed" : "not guaranteed");
 }
 
-// " (12 overwritten)", or nothing.
-std::string overwritten_remark(const Costs& costs) {
-  return costs.toll && costs.toll->overwritten > 0 ? fmt::format(" ({} overwritten)", grouped(costs.toll->overwritten))
-                                                   : "";
+// Adds what a terminal has no room for to the count of lost writes.
+Cell detailed_losses(std::string text, const Costs& costs) {
+  if (costs.toll && costs.toll->overwritten > 0)
+    text += fmt::format(" ({} overwritten)", grouped(costs.toll->overwritten));
+  const Loss* loss = costs.example();
+  if (loss == nullptr) return text;
+  return {text, markup("{}<small>{}: {}</small>", text, excerpt(thing(loss->key), 24), excerpt(name_of(*loss), 24))};
 }
 
-Cells condition_heads() { return {"store", "version", "failure timeout", "network", "measured faults", "warning"}; }
-
-// In the order of condition_heads(). `quote` makes text of any bytes.
-Cells condition_cells(const Story& story, std::string (*quote)(const std::string&)) {
-  const check::Subject& subject = story.results.subject;
-  Cells cells{story.store(),           subject.version,
-              subject.failure_timeout, std::string(tell_network(subject).empty() ? "" : to_string(subject.network)),
-              tell_fault_time(story),  story.why_inconclusive};
-  for (std::string& cell : cells) cell = cell.empty() ? "-" : quote(on_one_line(cell));
-  return cells;
+// The rows of one store, for the pages.
+void add_compared(Table& compared, const Story& story) {
+  const auto name = [&story](const std::string& part) {
+    return Cell(story.store() + ", " + part, markup("{}<small>{}</small>", story.store(), part));
+  };
+  for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
+    const check::Row& row = story.results.rows[i];
+    const Cell verdict(std::string(to_string(row.verdict)), chip_html(row));
+    Cells cells = with_figures({name(level_of(row)), verdict}, story, row);
+    cells.back() = detailed_losses(cells.back().text, story.costs_of(row));
+    for (const Guarantee guarantee : compared_guarantees) {
+      const Promise& promise = promise_of(story, i, guarantee);
+      cells.emplace_back(promise_text(promise), promise_html({.is_made = promise.is_made, .seen = promise.seen}));
+    }
+    compared.add(cells);
+  }
+  if (const auto& application = story.results.application) {
+    const Cell verdict(std::string(to_string(application->verdict)), chip_html(application->verdict));
+    Cells cells{name("application"), verdict};
+    cells.resize(compared.columns.size(), "-");  // an application has no figures
+    compared.add(cells);
+  }
 }
 
-// An application has a verdict, but no figures.
-Cells application_cells(Cells name_and_verdict) {
-  name_and_verdict.resize(compared_heads().size(), "-");
-  return name_and_verdict;
+Table compared_on_pages(std::span<const Story> stories) {
+  Table compared = compared_columns();
+  compared.columns.front().head = "store and level";
+  compared.columns.insert(compared.columns.end(), {{"linearizable"}, {"durable"}});
+  for (const Story& story : stories) add_compared(compared, story);
+  return compared;
+}
+
+Table conditions_of(std::span<const Story> stories) {
+  Table conditions =
+      titled("Conditions", {"store", "version", "failure timeout", "network", "measured faults", "warning"});
+  for (const Story& story : stories) {
+    const check::Subject& subject = story.results.subject;
+    const std::string_view network = tell_network(subject).empty() ? "" : to_string(subject.network);
+    Cells cells{story.store(), subject.version,        subject.failure_timeout,
+                network,       tell_fault_time(story), story.why_inconclusive};
+    for (Cell& cell : cells) cell = cell.text.empty() ? "-" : on_one_line(cell.text);
+    conditions.add(cells);
+  }
+  return conditions;
 }
 
 // The line above the levels of a store, for a terminal.
@@ -108,7 +138,7 @@ std::string store_line(const Story& story) {
   if (!tell_network(story.results.subject).empty())
     line += fmt::format(" ({})", to_string(story.results.subject.network));
   if (!story.why_inconclusive.empty()) line += "; see the warning below";
-  return wrapped(line, comparison_width, 4) + '\n';
+  return wrapped(line, comparison_width, 4);
 }
 
 // Tells each network once.
@@ -149,70 +179,15 @@ std::string run_text(const Story& story, const TableOptions& options) {
   return (latencies.empty() ? text : text + '\n' + latencies) + region_table(story) + control_text(story);
 }
 
-std::string compared_rows_html(const Story& story) {
-  std::string rows;
-  for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
-    const check::Row& row = story.results.rows[i];
-    Cells cells = compared_cells(story, row);
-    cells.back() += overwritten_remark(story.costs_of(row));
-    if (const Loss* loss = story.costs_of(row).example())
-      cells.back() += fmt::format("<small>{}: {}</small>", escaped(thing(loss->key), 24), escaped(name_of(*loss), 24));
-    cells.insert(cells.begin(),
-                 {fmt::format("{}<small>{}</small>", escaped(story.store()), escaped(level_of(row))), chip_html(row)});
-    for (const Guarantee guarantee : compared_guarantees) {
-      const Promise& promise = promise_of(story, i, guarantee);
-      cells.push_back(promise_html({.is_made = promise.is_made, .seen = promise.seen}));
-    }
-    rows += row_html(cells);
-  }
-  if (const auto& application = story.results.application)
-    rows += row_html(
-        application_cells({escaped(story.store()) + "<small>application</small>", chip_html(application->verdict)}));
-  return rows;
-}
-
-std::string markdown_text(const std::string& text) {
-  std::string out;
-  for (const char c : printable(on_one_line(text), 2 * settings_bytes_max)) {
-    if (std::string_view("\\`*_[]|~{").find(c) != std::string_view::npos) out += '\\';
-    out += c == '<' ? "&lt;" : c == '&' ? "&amp;" : std::string(1, c);
-  }
-  return out;
-}
-
-std::string markdown_row(const Cells& cells) { return fmt::format("| {} |\n", fmt::join(cells, " | ")); }
-
-std::string markdown_table(const Cells& heads, const std::string& rows) {
-  return markdown_row(heads) + markdown_row(Cells(heads.size(), "---")) + rows;
-}
-
-std::string compared_rows_markdown(const Story& story) {
-  std::string rows;
-  for (std::size_t i = 0; i < story.results.rows.size(); ++i) {
-    const check::Row& row = story.results.rows[i];
-    Cells cells = compared_cells(story, row);
-    cells.back() += overwritten_remark(story.costs_of(row));
-    cells.insert(cells.begin(),
-                 {markdown_text(story.store() + ", " + level_of(row)), std::string(to_string(row.verdict))});
-    for (const Guarantee guarantee : compared_guarantees)
-      cells.push_back(promise_text(promise_of(story, i, guarantee)));
-    rows += markdown_row(cells);
-  }
-  if (const auto& application = story.results.application)
-    rows += markdown_row(application_cells(
-        {markdown_text(story.store() + ", application"), std::string(to_string(application->verdict))}));
-  return rows;
-}
-
 std::string settings_markdown(const Story& story) {
-  std::string text = ended_line(
-      fmt::format("- **{}**: {}", markdown_text(story.store()), markdown_text(story.results.subject.settings)));
+  std::string text =
+      ended_line(fmt::format("- **{}**: {}", markdown(story.store()), markdown(story.results.subject.settings)));
   for (const check::Row& row : story.results.rows) {
     if (!row.level_description.empty())
-      text += fmt::format("    - {}: {}\n", markdown_text(level_of(row)), markdown_text(row.level_description));
+      text += fmt::format("    - {}: {}\n", markdown(level_of(row)), markdown(row.level_description));
   }
-  for (const std::string& told : tell_leadership(story)) text += "    - " + markdown_text(told) + '\n';
-  for (const std::string& told : tell_control(story)) text += "    - " + markdown_text(told) + '\n';
+  for (const std::string& told : tell_leadership(story)) text += "    - " + markdown(told) + '\n';
+  for (const std::string& told : tell_control(story)) text += "    - " + markdown(told) + '\n';
   return text;
 }
 
@@ -221,33 +196,24 @@ std::string application_markdown(const Story& story) {
   if (!story.results.application) return "";
   const check::ApplicationVerdict& application = *story.results.application;
   const std::string told = fmt::format("Application on {}: {}.", story.store(), fmt::join(application.reasons, "; "));
-  return fmt::format("\n{}\n\n{}", markdown_text(told), transcript_of(application));
+  return fmt::format("\n{}\n\n{}", markdown(told), transcript_of(application));
 }
 
 }  // namespace
 
 std::string comparison_table(std::span<const Story> stories, const TableOptions& options) {
-  std::string upper(level_width + verdict_width, ' '),
-      lower = fitted("", level_width) + fitted("verdict", verdict_width);
-  for (const Column& column : compared) {
-    upper += fitted(column.upper, column.width);
-    lower += fitted(column.lower, column.width);
-  }
-  std::string text = ended_line(upper) + ended_line(lower) + std::string(comparison_width, '-') + '\n';
+  Table compared = compared_columns();
   for (const Story& story : stories) {
-    text += store_line(story);
+    compared.add_line(store_line(story));
     for (const check::Row& row : story.results.rows) {
-      std::string level = "  " + level_of(row);
-      if (level.size() >= level_width) text += std::exchange(level, "") + '\n';
-      std::string line = fitted(level, level_width) + verdict_cell(row.verdict, verdict_width, options);
-      const Cells cells = compared_cells(story, row);
-      for (std::size_t i = 0; i < cells.size(); ++i) line += fmt::format("{:{}} ", cells[i], compared.at(i).width - 1);
-      text += ended_line(std::move(line));
+      std::string level = level_of(row);
+      if (compared.inset + level.size() > level_width) compared.add_line("  " + std::exchange(level, ""));
+      compared.add(with_figures({level, verdict_cell(row.verdict, options)}, story, row));
     }
     if (const auto& application = story.results.application)
-      text +=
-          ended_line(fitted("  application", level_width) + verdict_cell(application->verdict, verdict_width, options));
+      compared.add({"application", verdict_cell(application->verdict, options)});
   }
+  std::string text = terminal(compared);
   for (const std::string& network : tell_networks(stories)) text += '\n' + wrapped(network, comparison_width, 0) + '\n';
   for (const Story& story : stories) text += run_text(story, options);
   return text;
@@ -255,44 +221,36 @@ std::string comparison_table(std::span<const Story> stories, const TableOptions&
 
 std::string comparison_html(std::span<const Story> stories) {
   std::vector<std::string> stores;
-  std::string rows, conditions, runs;
+  Html runs;
   for (const Story& story : stories) {
     stores.push_back(story.store());
-    rows += compared_rows_html(story);
-    conditions += row_html(condition_cells(story, [](const std::string& text) { return escaped(text); }));
-    runs += fmt::format(
-        "<h2>{}<small>{}</small></h2>{}{}", escaped(story.store()), escaped(summarize(story).opening, 1000),
-        overview_html(story),
-        folded_html("Lost writes, stale reads and other details", losses_html(story) + appendix_html(story)));
+    runs += markup("<h2>{}<small>{}</small></h2>", story.store(), excerpt(summarize(story).opening, 1000));
+    runs += overview_html(story);
+    runs += folded_html("Lost writes, stale reads and other details", losses_html(story) + appendix_html(story));
   }
-  return page_html(
-      "Comparison", stories.front(),
-      fmt::format("<h1>One experiment on {}</h1><p class='more on-narrow'>Scroll the table sideways.</p><section "
-                  "class='card compare'>{}<p class='more'>{}</p></section>{}{}{}",
-                  escaped(listed(stores), 2000), table_html("Comparison", compared_heads(), rows),
-                  comparison_note(*std::ranges::max_element(stories, {}, grace_of)),
-                  section_html("Conditions", "<div class='promises'>" +
-                                                 table_html("Conditions", condition_heads(), conditions) + "</div>"),
-                  section_html("Leaders, service and lost writes", picture_html("Timelines", comparison_svg(stories))),
-                  runs));
+  Html content = markup("<h1>One experiment on {}</h1>", excerpt(listed(stores), 2000));
+  content += "<p class='more on-narrow'>Scroll the table sideways.</p>";
+  content += markup("<section class='card compare'>{}<p class='more'>{}</p></section>",
+                    table::html(compared_on_pages(stories)), excerpt(comparison_note(stories), table::whole));
+  content += section_html("Conditions", markup("<div class='promises'>{}</div>", table::html(conditions_of(stories))));
+  content += section_html("Leaders, service and lost writes", scrollable("Timelines", stores_svg(stories)));
+  return page_html("Comparison", stories.front(), content + runs);
 }
 
+std::string comparison_svg(std::span<const Story> stories) { return stores_svg(stories).str(); }
+
 std::string comparison_markdown(std::span<const Story> stories) {
-  std::string rows, conditions, networks, settings, applications;
+  std::string text = fmt::format("{}\n{}\n\n{}\n", markdown(compared_on_pages(stories)), comparison_note(stories),
+                                 markdown(conditions_of(stories)));
+  for (const std::string& network : tell_networks(stories)) text += markdown(network) + "\n\n";
+  for (const Story& story : stories) text += settings_markdown(story);
   std::vector<std::string> commands;
   for (const Story& story : stories) {
-    rows += compared_rows_markdown(story);
-    conditions += markdown_row(condition_cells(story, markdown_text));
-    settings += settings_markdown(story);
-    applications += application_markdown(story);
+    text += application_markdown(story);
     std::string command = printable(story.results.replay, 2000);
     if (std::ranges::count(commands, command) == 0) commands.push_back(std::move(command));
   }
-  for (const std::string& network : tell_networks(stories)) networks += markdown_text(network) + "\n\n";
-  return fmt::format("{}\n{}\n\n{}\n{}{}{}\n```sh\n{}\n```\n", markdown_table(compared_heads(), rows),
-                     comparison_note(*std::ranges::max_element(stories, {}, grace_of)),
-                     markdown_table(condition_heads(), conditions), networks, settings, applications,
-                     fmt::join(commands, "\n"));
+  return text + fmt::format("\n```sh\n{}\n```\n", fmt::join(commands, "\n"));
 }
 
 }  // namespace rift::chaos::report

@@ -10,7 +10,6 @@
 #include "chaos/report/html_parts.h"
 #include "chaos/report/objects.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -98,7 +97,7 @@ std::vector<Contrast> contrasts_of(const Story& story) {
   if (!story.control) return {};
   std::vector<Contrast> all;
   const auto add = [&](const check::Row& row) {
-    const std::string name = fmt::format("{} {}", mode_label(row), printable(row.keyspace, 64));
+    const std::string name = row_name(row);
     if (row.keyspace.empty() || std::ranges::count(all, name, &Contrast::name) > 0) return;
     all.push_back({name, run_figures(story, row.keyspace), run_figures(*story.control, row.keyspace)});
   };
@@ -161,20 +160,21 @@ std::string tell_contrast(const Contrast& contrast) {
   return fmt::format("{}", fmt::join(told, " "));
 }
 
-// Each has a label, the figure with the faults, and the one without.
-std::vector<Cells> contrast_lines(const Contrast& contrast) {
+Table contrast_table(const Contrast& contrast) {
   const auto& [name, with, without] = contrast;
-  std::vector<Cells> lines{{"verdict", std::string(to_string(with.verdict)), std::string(to_string(without.verdict))}};
+  Table lines = titled(name, {markup("figure"), "with the faults", "without them"});
+  lines.inset = 2;
+  lines.add({"verdict", to_string(with.verdict), to_string(without.verdict)});
   const std::vector<Harm>& kinds = with.harms.empty() ? without.harms : with.harms;
   for (std::size_t i = 0; i < kinds.size(); ++i) {
     const auto count = [i](const RunFigures& run) { return run.harms.empty() ? std::nullopt : run.harms[i].count; };
     const auto cell = [&](const RunFigures& run) { return count(run) ? grouped(*count(run)) : "-"; };
     if (kinds[i].is_always_shown ? count(with) || count(without) : count(with) > 0U || count(without) > 0U)
-      lines.push_back({std::string(kinds[i].more), cell(with), cell(without)});
+      lines.add({kinds[i].more, cell(with), cell(without)});
   }
   const auto latency = [](const RunFigures& run) { return run.p99 ? in_seconds(*run.p99) : "-"; };
-  if (with.p99 || without.p99) lines.push_back({"p99 latency, slowest request type", latency(with), latency(without)});
-  return lines;
+  if (with.p99 || without.p99) lines.add({"p99 latency, slowest request type", latency(with), latency(without)});
+  return on_grid(lines, {.first = 38, .others = 20});
 }
 
 }  // namespace
@@ -187,34 +187,23 @@ std::vector<std::string> tell_control(const Story& story) {
 
 std::string control_text(const Story& story) {
   if (!story.control) return "";
-  constexpr std::size_t width = 78, first_column = 38, column = 20;
-  const auto line = [](const std::string& label, const std::string& with, const std::string& without) {
-    return ended_line(fitted(label, first_column) + fitted(with, column) + without);
-  };
-  std::string text =
-      fmt::format("\n{}\n", wrapped(control_note, width, 0)) + line("", "with the faults", "without them");
-  text += std::string(width, '-') + '\n';
-  for (const Contrast& contrast : contrasts_of(story)) {
-    text += contrast.name + '\n';
-    for (const Cells& cells : contrast_lines(contrast)) text += line("  " + cells[0], cells[1], cells[2]);
-  }
+  constexpr std::size_t width = 78;
+  std::string text = fmt::format("\n{}\n", wrapped(control_note, width, 0)) + terminal_heads(contrast_table({}));
+  for (const Contrast& contrast : contrasts_of(story))
+    text += contrast.name + '\n' + terminal_rows(contrast_table(contrast));
   text += '\n';
   for (const std::string& told : tell_control(story)) text += wrapped(told, width, 4) + '\n';
   return text;
 }
 
-std::string control_html(const Story& story) {
-  if (!story.control) return "";
-  std::string parts;
-  for (const Contrast& contrast : contrasts_of(story)) {
-    std::string rows;
-    for (const Cells& cells : contrast_lines(contrast)) rows += row_html(cells);
-    parts +=
-        fmt::format("<div><h3>{}</h3><p>{}</p>{}</div>", escaped(contrast.name), escaped(tell_contrast(contrast), 2000),
-                    table_html(contrast.name, {"figure", "with the faults", "without them"}, rows));
-  }
-  return fmt::format("<section class='card control'><h2>{}<small>{}</small></h2><div class='pair'>{}</div></section>",
-                     control_title, control_note, parts);
+Html control_html(const Story& story) {
+  if (!story.control) return {};
+  Html parts;
+  for (const Contrast& contrast : contrasts_of(story))
+    parts += markup("<div><h3>{}</h3><p>{}</p>{}</div>", contrast.name, excerpt(tell_contrast(contrast), 2000),
+                    table::html(contrast_table(contrast)));
+  return markup("<section class='card control'><h2>{}<small>{}</small></h2><div class='pair'>{}</div></section>",
+                control_title, control_note, parts);
 }
 
 }  // namespace rift::chaos::report

@@ -13,6 +13,5 @@ namespace rift::chaos::report {
 std::vector<std::string> tell_control(const Story& story);
 // The figures of both runs side by side, with those paragraphs.
 std::string control_text(const Story& story);  // whole lines
-std::string control_html(const Story& story);
 
 }  // namespace rift::chaos::report

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "chaos/report/curves_spread.h"
+#include "chaos/report/layout.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -36,8 +37,8 @@ class SweepPicture {
     collect_curves();
   }
 
-  std::string draw() const {
-    std::string svg = text(margin, 32, "title", sweep_.heading(), 100) + text(margin, 54, "", sweep_conditions(sweep_));
+  Html draw() const {
+    Html svg = text(margin, 32, "title", sweep_.heading(), 100) + text(margin, 54, "", sweep_conditions(sweep_));
     double y = 62;
     for (std::size_t i = 0; i < curves_.size(); ++i) {
       if (i % columns == 0) y += 20;
@@ -47,20 +48,20 @@ class SweepPicture {
     y += 54 - cell_height;
     for (std::size_t i = 0; i < std::size(swept_plots); ++i) {
       if (i % columns == 0) y += cell_height;
-      svg += fmt::format("<g transform='translate({} {})'>{}</g>\n",
-                         margin + 44 + cell_width * static_cast<double>(i % columns), y, plot(swept_plots[i]));
+      svg += markup("<g transform='translate({} {})'>{}</g>\n",
+                    margin + 44 + cell_width * static_cast<double>(i % columns), y, plot(swept_plots[i]));
     }
     y += cell_height - 30;
     for (const SweptPoint& point : sweep_.points) {
       if (point.runs.empty() || point.has_held()) continue;
       svg += text(margin, y += 18, "head", fmt::format("{} with {}", to_string(point.verdict()), point.label));
     }
-    return fmt::format(
+    return markup(
         "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 {} {}' role='img'><title>{}</title>\n<style>"
         "text{{font:13px sans-serif;fill:#222}}.title{{font-size:19px}}.title,.head{{font-weight:bold}}"
         ".middle{{text-anchor:middle}}.end{{text-anchor:end}}</style>"
         "<rect width='100%' height='100%' fill='#fff'/>\n{}</svg>\n",
-        margin + cell_width * columns, y + margin, escaped(sweep_.heading()), svg);
+        margin + cell_width * columns, y + margin, sweep_.heading(), svg);
   }
 
  private:
@@ -108,19 +109,19 @@ class SweepPicture {
     }
   }
 
-  static std::string text(double x, double y, const char* style, std::string_view words, std::size_t bytes_max = 160) {
-    return fmt::format("<text x='{:.1f}' y='{:.1f}' class='{}'>{}</text>", x, y, style, escaped(words, bytes_max));
+  static Html text(double x, double y, const char* style, std::string_view words, std::size_t bytes_max = 160) {
+    return markup("<text x='{:.1f}' y='{:.1f}' class='{}'>{}</text>", x, y, style, excerpt(words, bytes_max));
   }
 
-  static std::string coloured(std::size_t curve, const std::string& svg) {
+  static Html coloured(std::size_t curve, const Html& svg) {
     constexpr std::array colours = {"#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#333333"};
-    return fmt::format("<g fill='{0}' stroke='{0}' stroke-width='1.5'>{1}</g>\n", colours[curve % colours.size()], svg);
+    return markup("<g fill='{0}' stroke='{0}' stroke-width='1.5'>{1}</g>\n", colours[curve % colours.size()], svg);
   }
 
-  static std::string marker(std::size_t curve, double x, double y) {
+  static Html marker(std::size_t curve, double x, double y) {
     constexpr std::array shapes = {"m-3 0a3 3 0 0 0 6 0a3 3 0 0 0-6 0", "m-3-3h6v6h-6", "m0-4l4 7h-8",
                                    "m0-4l4 4l-4 4l-4-4", "m0 4l4-7h-8"};
-    return fmt::format("<path d='M{:.1f} {:.1f}{}z'/>", x, y, shapes[curve % shapes.size()]);
+    return markup("<path d='M{:.1f} {:.1f}{}z'/>", x, y, shapes[curve % shapes.size()]);
   }
 
   // A round distance between grid lines, of which five reach `most`.
@@ -132,7 +133,7 @@ class SweepPicture {
     return 10 * power;
   }
 
-  std::string plot(const SweptPlot& shown) const {
+  Html plot(const SweptPlot& shown) const {
     double most = 0;
     for (const Line& curve : curves_) {
       for (const auto& [x, group] : curve.groups) {
@@ -141,13 +142,13 @@ class SweepPicture {
           most = std::max({most, spread->most, shown.measure == SweptMeasure::lost ? 4.0 : 1.0});
       }
     }
-    std::string svg = text(0, -14, "head", shown.title);
+    Html svg = text(0, -14, "head", shown.title);
     if (most == 0) return svg + text(0, 10, "", "not measured");
     if (shown.measure == SweptMeasure::served) most = 100;
     const double step = grid_step(most), steps = std::ceil(most / step);
     for (int i = 0; i <= steps; ++i) {
       const double y = height * (1 - i / steps);
-      svg += fmt::format("<path d='M0 {:.1f}h{}' stroke='#ddd'/>", y, width) +
+      svg += markup("<path d='M0 {:.1f}h{}' stroke='#ddd'/>", y, width) +
              text(-6, y + 4, "end", fmt::format("{:g}", i * step));
     }
     for (std::size_t i = 0; i < curves_.size(); ++i) svg += coloured(i, draw_curve(i, shown, step * steps));
@@ -155,33 +156,32 @@ class SweepPicture {
   }
 
   // Curves are shifted a little, so that equal ones stay visible. Only numbers are joined by lines.
-  std::string draw_curve(std::size_t index, const SweptPlot& shown, double top) const {
+  Html draw_curve(std::size_t index, const SweptPlot& shown, double top) const {
     const double count = static_cast<double>(curves_.size());
     const double shift = (static_cast<double>(index) - (count - 1) / 2) * std::min(5.0, 24 / count);
     const auto y = [&](double value) { return height * (1 - value / top); };
-    std::string marks, line;
+    Html marks, line;
     bool is_joined = false;
     for (const auto& [position, group] : curves_[index].groups) {
       if (group.is_write != shown.is_write) continue;
       const auto spread = group.spread(shown.measure);
       if (const double x = position + shift; spread) {
-        line += fmt::format("{}{:.1f} {:.1f}", is_joined ? 'L' : 'M', x, y(spread->median));
-        marks +=
-            fmt::format("<path d='M{:.1f} {:.1f}h6m-3 0V{:.1f}m-3 0h6'/>", x - 3, y(spread->least), y(spread->most));
+        line += markup("{}{:.1f} {:.1f}", is_joined ? "L" : "M", x, y(spread->median));
+        marks += markup("<path d='M{:.1f} {:.1f}h6m-3 0V{:.1f}m-3 0h6'/>", x - 3, y(spread->least), y(spread->most));
         marks += marker(index, x, y(spread->median));
       }
       is_joined = spread && !axis_.sizes.empty();
     }
-    return fmt::format("<path d='{}' fill='none'/>{}", line, marks);
+    return markup("<path d='{}' fill='none'/>{}", line, marks);
   }
 
   // A label that would touch its neighbour moves to a second row, or is left out.
-  std::string value_labels() const {
+  Html value_labels() const {
     constexpr std::size_t bytes_max = 18;
     std::map<double, std::string> labels;
     for (const auto& [value, x] : positions_) labels.emplace(x, value);
     std::array free_from = {-width, axis_.sizes.empty() ? -width : width};
-    std::string svg;
+    Html svg;
     double lowest = 0;
     for (const auto& [x, label] : labels) {
       const double half = static_cast<double>(std::min(label.size(), bytes_max)) * letter_width / 2 + 2;
@@ -204,6 +204,6 @@ class SweepPicture {
 
 }  // namespace
 
-std::string sweep_svg(const Sweep& sweep) { return SweepPicture(sweep).draw(); }
+std::string sweep_svg(const Sweep& sweep) { return SweepPicture(sweep).draw().str(); }
 
 }  // namespace rift::chaos::report

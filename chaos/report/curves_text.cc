@@ -6,34 +6,19 @@
 #include <nlohmann/json.hpp>
 
 #include "chaos/report/curves_spread.h"
+#include "chaos/report/layout.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
 
 using SweptJson = nlohmann::ordered_json;
-using SweptLine = std::vector<std::string>;
 
 std::string spread_cell(const SweptGroup& group, SweptMeasure measure) {
   const auto spread = group.spread(measure);
   if (!spread) return "-";
   const std::string least = swept_number(spread->least, measure), most = swept_number(spread->most, measure);
   return least == most ? least : fmt::format("{} ({}-{})", swept_number(spread->median, measure), least, most);
-}
-
-// A line of one cell is a heading.
-std::string aligned_lines(const std::vector<SweptLine>& lines) {
-  std::vector<std::size_t> widths(lines.front().size());
-  for (const SweptLine& line : lines) {
-    for (std::size_t i = 0; i + 1 < line.size(); ++i) widths[i] = std::max(widths[i], line[i].size() + 2);
-  }
-  std::string text;
-  for (const SweptLine& line : lines) {
-    for (std::size_t i = 0; i + 1 < line.size(); ++i) text += fitted(line[i], widths[i]);
-    text += line.back() + '\n';
-  }
-  return text;
 }
 
 // Its keys are also the columns of the CSV file.
@@ -73,7 +58,7 @@ std::string csv_cell(const SweptJson& value) {
 }
 
 std::string csv_line(const SweptJson& values) {
-  SweptLine cells;
+  std::vector<std::string> cells;
   for (const SweptJson& value : values) cells.push_back(csv_cell(value));
   return fmt::format("{}\n", fmt::join(cells, ","));
 }
@@ -83,20 +68,22 @@ const char* swept_on(const Sweep& sweep) { return sweep.is_simulated ? "sim" : "
 }  // namespace
 
 std::string sweep_table(const Sweep& sweep) {
-  std::vector<SweptLine> lines = {{"", "median ms", "p99 ms", "served %", "stale %", "lost"}};
+  Table figures{.inset = 2};
+  for (const char* head : {"", "median ms", "p99 ms", "served %", "stale %"})
+    figures.columns.push_back({.head = head, .fit = table::Fit::grow, .gap = 2});
+  figures.columns.push_back({"lost"});
   for (const SweptPoint& point : sweep.points) {
     if (point.runs.empty()) continue;
-    lines.push_back({fmt::format("{}: {}", printable(point.label), to_string(point.verdict()))});
+    figures.add_line(fmt::format("{}: {}", printable(point.label), to_string(point.verdict())));
     for (const SweptGroup& group : swept_groups(point, sweep.region)) {
-      lines.push_back(
-          {fmt::format("  {} {} {}", printable(group.keyspace), group.is_write ? "write" : "read", group.level)});
+      Cells cells{fmt::format("{} {} {}", printable(group.keyspace), group.is_write ? "write" : "read", group.level)};
       for (const auto measure :
            {SweptMeasure::median, SweptMeasure::p99, SweptMeasure::served, SweptMeasure::stale, SweptMeasure::lost})
-        lines.back().push_back(spread_cell(group, measure));
+        cells.push_back(spread_cell(group, measure));
+      figures.add(cells);
     }
   }
-  return fmt::format("{}\n{}\n\n{}", printable(sweep.heading()), printable(sweep_conditions(sweep)),
-                     aligned_lines(lines));
+  return fmt::format("{}\n{}\n\n{}", printable(sweep.heading()), printable(sweep_conditions(sweep)), terminal(figures));
 }
 
 std::string sweep_csv(const Sweep& sweep) {

@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "chaos/report/fault_words.h"
+#include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -19,19 +19,27 @@ using check::Row;
 std::string_view colour_of(check::Verdict verdict) {
   switch (verdict) {
     case check::Verdict::pass:
-      return "\x1b[1;32m";
+      return "1;32";
     case check::Verdict::expected:
-      return "\x1b[1;35m";
+      return "1;35";
     case check::Verdict::fail:
     case check::Verdict::error:
-      return "\x1b[1;31m";
+      return "1;31";
     case check::Verdict::not_shown:
     case check::Verdict::inconclusive:
-      return "\x1b[1;33m";
+      return "1;33";
     case check::Verdict::skipped:
-      return "\x1b[2m";
+      return "2";
   }
   return "";
+}
+
+// Whether it is linearizable.
+std::string order_figure(const Measured& m) {
+  if (m.order() == check::Linearizable::no) return "no";
+  if (m.coverage.checked == 0) return "-";
+  if (m.order() != check::Linearizable::yes) return "undecided";
+  return m.sufficiency.is_enough() ? "yes" : "not shown";
 }
 
 std::string outcomes_figure(const check::OutcomeCounts& counts) {
@@ -49,7 +57,8 @@ class Figures {
  public:
   explicit Figures(const Story& story) : story_(story) {}
 
-  std::vector<Figure> collect() {
+  Table collect(const TableOptions& options) {
+    add_verdicts(options);
     add("linearizable", [](const Row& row) { return order_figure(row.measured); });
     add("done/not done/unknown, whole run",
         [](const Row& row) { return outcomes_figure(row.measured.coverage.outcomes); });
@@ -78,17 +87,30 @@ class Figures {
   }
 
  private:
-  using Cell = std::function<std::string(const Row&)>;
+  using Figure = std::function<std::string(const Row&)>;
 
-  void add(std::string label, const Cell& cell) {
-    figures_.push_back({.label = std::move(label), .cells = {}});
-    for (const Row& row : story_.results.rows) figures_.back().cells.push_back(cell(row));
+  void add_verdicts(const TableOptions& options) {
+    const bool is_other = story_.is_of_other_store();
+    figures_.columns.push_back({Cell(is_other ? story_.store() : "", excerpt(story_.row_noun()))});
+    Cells verdicts{"verdict"};
+    for (const Row& row : story_.results.rows) {
+      figures_.columns.push_back({Cell(is_other ? printable(row.keyspace, 64) : row_name(row), keyspace_html(row))});
+      verdicts.push_back(verdict_cell(row.verdict, options));
+      verdicts.back().html = chip_html(row);
+    }
+    figures_.add(verdicts);
   }
 
-  void add_if_any(std::string label, const Cell& cell) {
-    add(std::move(label), cell);
-    if (std::ranges::all_of(figures_.back().cells, [](const auto& text) { return text == "-" || text == "0"; }))
-      figures_.pop_back();
+  // An indented label marks a part of the figure above.
+  void add(const std::string& label, const Figure& figure) {
+    Cells cells{label.starts_with(' ') ? Cell(label, markup("&emsp;<small>{}</small>", label)) : label};
+    for (const Row& row : story_.results.rows) cells.push_back(figure(row));
+    figures_.add(cells);
+  }
+
+  void add_if_any(const std::string& label, const Figure& figure) {
+    const auto says_something = [](const std::string& text) { return text != "-" && text != "0"; };
+    if (std::ranges::any_of(story_.results.rows, says_something, figure)) add(label, figure);
   }
 
   void add_service() {
@@ -134,7 +156,7 @@ class Figures {
 
   void add_losses() {
     add("acknowledged writes lost", [this](const Row& row) { return lost_figure(row, story_.costs_of(row)); });
-    const auto part = [this](auto count) -> Cell {
+    const auto part = [this](auto count) -> Figure {
       return [this, count](const Row& row) {
         const std::optional<Toll>& toll = story_.costs_of(row).toll;
         return toll ? grouped(std::invoke(count, *toll)) : "-";
@@ -157,7 +179,7 @@ class Figures {
   }
 
   const Story& story_;
-  std::vector<Figure> figures_;
+  Table figures_{.title = "Verdicts"};
 };
 
 }  // namespace
@@ -177,14 +199,7 @@ std::string figures_note(const Story& story) {
       in_seconds(story.timeline.grace()));
 }
 
-std::vector<Figure> figures_of(const Story& story) { return Figures(story).collect(); }
-
-std::string order_figure(const Measured& m) {
-  if (m.order() == check::Linearizable::no) return "no";
-  if (m.coverage.checked == 0) return "-";
-  if (m.order() != check::Linearizable::yes) return "undecided";
-  return m.sufficiency.is_enough() ? "yes" : "not shown";
-}
+Table figures_of(const Story& story, const TableOptions& options) { return Figures(story).collect(options); }
 
 std::string stale_figure(const Measured& m) { return m.staleness.reads == 0 ? "-" : grouped(m.staleness.stale); }
 
@@ -211,9 +226,12 @@ std::string_view anomaly_of(const Row& row) {
   return m.staleness.stale > 0 ? "stale reads" : "anomalies";
 }
 
-std::string verdict_cell(check::Verdict verdict, std::size_t columns, const TableOptions& options) {
-  const std::string cell = fitted(to_string(verdict), columns);
-  return options.colour ? fmt::format("{}{}\x1b[0m", colour_of(verdict), cell) : cell;
+Cell verdict_cell(check::Verdict verdict, const TableOptions& options) {
+  Cell cell = to_string(verdict);
+  if (options.colour) cell.colour = colour_of(verdict);
+  return cell;
 }
+
+std::string row_name(const Row& row) { return fmt::format("{} {}", mode_label(row), printable(row.keyspace, 64)); }
 
 }  // namespace rift::chaos::report

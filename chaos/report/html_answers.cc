@@ -2,8 +2,6 @@
 // the verdicts.
 #include <algorithm>
 
-#include <fmt/core.h>
-
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/objects.h"
@@ -14,33 +12,33 @@ namespace {
 
 constexpr std::size_t reasons_max = 5;  // of each kind of object; the others fold away
 
-std::string kind_html(const BrokenKind& kind) {
-  std::string first, others;
+Html kind_html(const BrokenKind& kind) {
+  Html first, others;
   for (std::size_t i = 0; i < std::min(kind.findings.size(), rows_max); ++i) {
     const check::KeyFinding& finding = *kind.findings[i];
     (i < reasons_max ? first : others) +=
-        fmt::format("<li><b>{}</b>: {}</li>", escaped(thing(finding.key), 60), escaped(finding.reason, 600));
+        markup("<li><b>{}</b>: {}</li>", excerpt(thing(finding.key), 60), excerpt(finding.reason, 600));
   }
-  std::string out = fmt::format("<p class='lead'>{}.</p><ul>{}</ul>", escaped(capitalized(kind.text)), first);
-  if (!others.empty()) out += details_html("Show the others", "<ul>" + others + "</ul>");
+  Html out = markup("<p class='lead'>{}.</p><ul>{}</ul>", capitalized(kind.text), first);
+  if (!others.empty()) out += details_html("Show the others", markup("<ul>{}</ul>", others));
   return out + more_html(rows_max, kind.findings.size());
 }
 
-std::string jobs_html(std::string_view title, const std::vector<std::string>& jobs) {
+Html jobs_html(std::string_view title, const std::vector<std::string>& jobs) {
   constexpr std::size_t jobs_max = 1000;
-  std::string names;
+  Html names;
   for (const std::string& job : std::span(jobs).first(std::min(jobs.size(), jobs_max)))
-    names += (names.empty() ? "" : ", ") + escaped(job, 60);
-  return jobs.empty() ? "" : fmt::format("<p><b>{}:</b> {}</p>{}", title, names, more_html(jobs_max, jobs.size()));
+    names += markup("{}{}", names.empty() ? "" : ", ", excerpt(job, 60));
+  return jobs.empty() ? Html() : markup("<p><b>{}:</b> {}</p>{}", title, names, more_html(jobs_max, jobs.size()));
 }
 
-std::string explanation(const check::Row& row) {
-  std::string out;
-  for (const std::string& reason : row.reasons) out += (out.empty() ? "" : "<br>") + escaped(reason);
+Html explanation(const check::Row& row) {
+  Html out;
+  const auto next_line = [&out] { return out.empty() ? Html() : Html("<br>"); };
+  for (const std::string& reason : row.reasons) out += next_line() + excerpt(reason);
   if (!row.witness.empty() && row.verdict != check::Verdict::pass) {
-    out += fmt::format("{}For example: {} <small>(operations", out.empty() ? "" : "<br>",
-                       escaped(row.witness_reason, 600));
-    for (std::uint64_t index : row.witness) out += fmt::format(" {}", index);
+    out += markup("{}For example: {} <small>(operations", next_line(), excerpt(row.witness_reason, 600));
+    for (std::uint64_t index : row.witness) out += markup(" {}", index);
     out += " of history.jsonl)</small>";
   }
   return out;
@@ -48,55 +46,43 @@ std::string explanation(const check::Row& row) {
 
 }  // namespace
 
-std::string objects_html(const Story& story) {
-  std::string content;
+Html objects_html(const Story& story) {
+  Html content;
   for (const check::Row& row : story.results.rows) {
     const std::vector<BrokenKind> kinds = broken_kinds(row.measured);
     if (kinds.empty() && row.measured.jobs.repeated.empty()) continue;
-    content += fmt::format("<h3>{}</h3>", keyspace_html(row));
+    content += markup("<h3>{}</h3>", keyspace_html(row));
     for (const BrokenKind& kind : kinds) content += kind_html(kind);
     content += jobs_html("Jobs that were lost", row.measured.jobs.lost);
     content += jobs_html("Jobs that ran twice or more", row.measured.jobs.repeated);
   }
-  return content.empty() ? "" : folded_html("Anomalies in carts, counters, locks and other objects", content);
+  return content.empty() ? Html() : folded_html("Anomalies in carts, counters, locks and other objects", content);
 }
 
-std::string promises_html(const Story& story) {
-  if (story.promises.empty()) return "";
-  Cells heads{"guarantee"};
-  for (const check::Row& row : story.results.rows) heads.push_back(keyspace_html(row));
-  std::string rows;
+Html promises_html(const Story& story) {
+  if (story.promises.empty()) return {};
+  Table table = titled("Guarantees", {"guarantee"});
+  for (const check::Row& row : story.results.rows) table.columns.push_back({keyspace_html(row)});
   for (std::size_t i = 0; i < guarantees.size(); ++i) {
     const bool is_in_recipes = guarantees[i] == Guarantee::linearizable || guarantees[i] == Guarantee::durable;
     if (story.is_of_other_store() && !is_in_recipes) continue;
-    Cells cells{fmt::format("{}<small>{}</small>", name_of(guarantees[i]), meaning_of(guarantees[i]))};
+    Cells cells{markup("{}<small>{}</small>", name_of(guarantees[i]), meaning_of(guarantees[i]))};
     for (const Promises& promises : story.promises) cells.push_back(promise_html(promises[i]));
-    rows += row_html(cells);
+    table.add(cells);
   }
-  return folded_html("Guarantees and observed behaviour",
-                     "<div class='promises'>" + table_html("Guarantees", heads, rows) + "</div>");
+  return folded_html("Guarantees and observed behaviour", markup("<div class='promises'>{}</div>", table::html(table)));
 }
 
-std::string verdicts_html(const Story& story) {
-  if (story.results.rows.empty()) return "";
-  Cells heads{story.row_noun()}, verdicts{"verdict"};
-  std::string notes;
+Html verdicts_html(const Story& story) {
+  if (story.results.rows.empty()) return {};
+  Html notes;
   for (const check::Row& row : story.results.rows) {
-    heads.push_back(keyspace_html(row));
-    verdicts.push_back(chip_html(row));
-    if (const std::string why = explanation(row); !why.empty())
-      notes += fmt::format("<p>{}: {}</p>", keyspace_html(row), why);
+    if (const Html why = explanation(row); !why.empty()) notes += markup("<p>{}: {}</p>", keyspace_html(row), why);
   }
-  std::string rows = row_html(verdicts);
-  for (Figure& figure : figures_of(story)) {
-    const bool is_part = figure.label.starts_with(' ');
-    figure.cells.insert(figure.cells.begin(), is_part ? "&emsp;<small>" + figure.label + "</small>" : figure.label);
-    rows += row_html(figure.cells);
-  }
+  const Html caveat = story.is_of_other_store() ? markup("{} {}", lower_bound_note, overwritten_note) : Html();
   return folded_html(
       "Verdicts and measurements",
-      fmt::format("{}<p class='more'>{} {}</p>{}", table_html("Verdicts", heads, rows), figures_note(story),
-                  story.is_of_other_store() ? fmt::format("{} {}", lower_bound_note, overwritten_note) : "", notes));
+      markup("{}<p class='more'>{} {}</p>{}", table::html(figures_of(story, {})), figures_note(story), caveat, notes));
 }
 
 }  // namespace rift::chaos::report

@@ -16,25 +16,24 @@ std::string value_cell(const std::optional<double>& value) {
   return *value >= 100 || *value == std::floor(*value) ? fmt::format("{:.0f}", *value) : fmt::format("{:.1f}", *value);
 }
 
-std::string chart_html(const Chart& chart, const Story& story) {
-  std::string legend, rows;
-  Cells heads{"from"};
+Html chart_html(const Chart& chart, const Story& story) {
+  Html legend;
+  Table values = titled(chart.title, {"from"});
   std::size_t steps = 0;
   for (std::size_t i = 0; i < chart.curves.size(); ++i) {
-    const std::string name = escaped(chart.curves[i].name, 64);
-    legend += fmt::format("<span>{}{}</span>", curve_sample_svg(i), name);
-    heads.push_back(name);
+    const Html name = excerpt(chart.curves[i].name, 64);
+    legend += markup("<span>{}{}</span>", curve_sample_svg(i), name);
+    values.columns.push_back({name});
     steps = std::max(steps, chart.curves[i].values.size());
   }
   for (std::size_t at = 0; at < steps; ++at) {
     Cells cells{moment(Time(chart.step * static_cast<std::int64_t>(at)))};
     for (const Curve& curve : chart.curves)
       cells.push_back(at < curve.values.size() ? value_cell(curve.values[at]) : "-");
-    rows += row_html(cells);
+    values.add(cells);
   }
-  return fmt::format("<figure><figcaption>{} <small>{}</small></figcaption>{}<p class='key'>{}</p>{}</figure>",
-                     escaped(chart.title), chart.unit, chart_svg(chart, story), legend,
-                     details_html("Values", table_html(chart.title, heads, rows)));
+  return markup("<figure><figcaption>{} <small>{}</small></figcaption>{}<p class='key'>{}</p>{}</figure>", chart.title,
+                chart.unit, chart_svg(chart, story), legend, details_html("Values", table::html(values)));
 }
 
 std::string side_name(const Story& story, check::Side side) {
@@ -73,16 +72,16 @@ Chart throughput_of(const Story& story, const std::string& keyspace, const Pace&
   return chart;
 }
 
-std::string pace_html(const Story& story, std::size_t number) {
+Html pace_html(const Story& story, std::size_t number) {
   const Pace& pace = story.paces[number];
   const std::string keyspace = printable(story.strips[number].keyspace, 40);
-  std::string charts;
+  Html charts;
   for (const SidePace& side : pace.sides) charts += chart_html(latency_of(story, keyspace, pace, side), story);
   if (!pace.sides.empty()) charts += chart_html(throughput_of(story, keyspace, pace), story);
-  return charts.empty() ? "" : "<div class='charts'>" + charts + "</div>";
+  return charts.empty() ? Html() : markup("<div class='charts'>{}</div>", charts);
 }
 
-std::string staleness_html(const Story& story) {
+Html staleness_html(const Story& story) {
   Chart chart{.title = "Stale reads", .unit = "reads per second"};
   for (std::size_t i = 0; i < story.paces.size() && chart.curves.size() < curves_max; ++i) {
     if (story.results.rows[i].measured.staleness.stale == 0) continue;
@@ -95,13 +94,13 @@ std::string staleness_html(const Story& story) {
     }
     chart.curves.push_back(std::move(curve));
   }
-  return chart.curves.empty() ? "" : chart_html(chart, story);
+  return chart.curves.empty() ? Html() : chart_html(chart, story);
 }
 
-std::string hints_html(const Story& story) {
+Html hints_html(const Story& story) {
   const bool has_any =
       std::any_of(story.moments.begin(), story.moments.end(), [](const auto& one) { return one.hints > 0; });
-  if (!has_any || story.paces.empty()) return "";
+  if (!has_any || story.paces.empty()) return {};
   Chart chart{
       .title = "Pending hints (writes not yet delivered to a replica)", .unit = "writes", .step = story.paces[0].step};
   const Duration length = story.timeline.end - story.timeline.start;
@@ -116,44 +115,42 @@ std::string hints_html(const Story& story) {
   return chart_html(chart, story);
 }
 
-std::string agreement_html(const Story& story) {
-  std::string text;
+Html agreement_html(const Story& story) {
+  Html text;
   for (const check::Row& row : story.results.rows) {
     const check::Measured& m = row.measured;
     if (!m.has_digests) continue;
-    text += fmt::format("<li>{}: {}</li>", escaped(row.keyspace, 64),
-                        m.convergence.took
-                            ? "the replicas converged " + in_seconds(*m.convergence.took) + " after the last fault"
-                        : m.digests_equal ? std::string("the replicas had converged by the end")
-                                          : std::string("the replicas were not seen to converge"));
+    text += markup("<li>{}: {}</li>", excerpt(row.keyspace, 64),
+                   m.convergence.took
+                       ? "the replicas converged " + in_seconds(*m.convergence.took) + " after the last fault"
+                   : m.digests_equal ? std::string("the replicas had converged by the end")
+                                     : std::string("the replicas were not seen to converge"));
   }
-  return text.empty() ? "" : "<ul>" + text + "</ul>";
+  return text.empty() ? Html() : markup("<ul>{}</ul>", text);
 }
 
-std::string leaders_html(const Story& story) {
-  if (story.leaders.empty()) return "";
-  std::string rows;
-  for (std::size_t i = 0; i < std::min(story.leaders.size(), rows_max); ++i) {
-    const experiment::Leader& change = story.leaders[i];
-    rows += row_html({moment(change.at), escaped(change.keyspace, 64), to_string(change.node)});
-  }
+Html leaders_html(const Story& story) {
+  if (story.leaders.empty()) return {};
+  Listing changes{titled("Leaders", {"from", story.row_noun(), "leader"})};
+  for (const experiment::Leader& change : story.leaders)
+    changes.add({moment(change.at), excerpt(change.keyspace, 64), to_string(change.node)});
   std::vector<std::string> terms;
   for (const check::Row& row : story.results.rows) {
     if (row.mode == Mode::cp && row.store.empty())
-      terms.push_back(
-          fmt::format("{} in {}", counted(row.terms_grown, "new term", "new terms"), escaped(row.keyspace, 64)));
+      terms.push_back(fmt::format("{} in {}", counted(row.terms_grown, "new term"), printable(row.keyspace, 64)));
   }
-  return "<h3>Leaders</h3>" + (terms.empty() ? "" : "<p>" + listed(terms) + " since the first fault.</p>") +
-         table_html("Leaders", {"from", story.row_noun(), "leader"}, rows) + more_html(rows_max, story.leaders.size());
+  Html out("<h3>Leaders</h3>");
+  if (!terms.empty()) out += markup("<p>{} since the first fault.</p>", excerpt(listed(terms), table::whole));
+  return out + changes.html();
 }
 
 }  // namespace
 
-std::string course_html(const Story& story) {
-  std::string speed;
+Html course_html(const Story& story) {
+  Html speed;
   for (std::size_t i = 0; i < std::min(story.paces.size(), story.strips.size()); ++i) speed += pace_html(story, i);
-  if (speed.empty()) return "";
-  const std::string charts = "<div class='charts'>" + staleness_html(story) + hints_html(story) + "</div>";
+  if (speed.empty()) return {};
+  const Html charts = markup("<div class='charts'>{}{}</div>", staleness_html(story), hints_html(story));
   return folded_html("Stale reads, convergence and leaders", charts + agreement_html(story) + leaders_html(story)) +
          folded_html("Latency and throughput", speed);
 }

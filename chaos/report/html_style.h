@@ -2,11 +2,11 @@
 // common forms of colour blindness. Text has darker shades of them (--*-ink), for its contrast.
 #pragma once
 
-#include <string_view>
+#include "table/html.h"
 
 namespace rift::chaos::report {
 
-constexpr std::string_view html_style = R"css(
+constexpr table::Literal html_style = R"css(
 :root{--ink:#17202a;--soft:#56606c;--paper:#fbfbf9;--card:#fff;--line:#dfe3e8;--lane:#eceff2;--band:#e6eaf2;--edge:#44546a;
 --ok:#009e73;--no:#d55e00;--no-back:#fbe3d3;--maj:#0072b2;--min:#9c4a79;--on:#fff;--gold:#e69f00;--old:#f0e442;
 --ok-ink:#00694d;--no-ink:#a34700;--maj-ink:#005c91;--warn-ink:#755c00;color-scheme:light dark}

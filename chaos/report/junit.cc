@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <fmt/core.h>
-
 #include "chaos/report/application.h"
+#include "chaos/report/layout.h"
 #include "chaos/report/words.h"
 
 namespace rift::chaos::report {
@@ -28,18 +27,18 @@ std::string_view element_of(const TestCase& test) {
   return "error";
 }
 
-std::string xml_of(const TestCase& test) {
-  std::string text = fmt::format("  <testcase classname='{}' name='{}' time='{:.3f}'>\n", escaped(test.experiment),
-                                 escaped(test.name), to_seconds(test.length));
+Html xml_of(const TestCase& test) {
+  Html text = markup("  <testcase classname='{}' name='{}' time='{:.3f}'>\n", test.experiment, test.name,
+                     to_seconds(test.length));
   const std::string_view element = element_of(test);
-  const std::string output = escaped_lines(test.output, test.output.size());
+  const Html output = excerpt_lines(test.output, table::whole);
   if (!element.empty()) {
-    std::string why;
-    for (const std::string& reason : test.reasons) why += escaped(reason) + '\n';
+    Html why;
+    for (const std::string& reason : test.reasons) why += markup("{}\n", reason);
     why += output;  // many viewers show nothing else
-    text += fmt::format("    <{} message='{}'>{}</{}>\n", element, to_string(test.verdict), why, element);
+    text += markup("    <{} message='{}'>{}</{}>\n", element, to_string(test.verdict), why, element);
   }
-  if (!output.empty()) text += "    <system-out>" + output + "</system-out>\n";
+  if (!output.empty()) text += markup("    <system-out>{}</system-out>\n", output);
   return text + "  </testcase>\n";
 }
 
@@ -74,12 +73,12 @@ std::vector<TestCase> test_cases(const Story& story) {
 
 std::string junit(const std::string& title, std::span<const TestCase> cases) {
   const auto count = [&](std::string_view element) { return std::ranges::count(cases, element, element_of); };
-  std::string text = fmt::format(
+  Html text = markup(
       "<?xml version='1.0' encoding='UTF-8'?>\n<testsuite name='{}' tests='{}' failures='{}' errors='{}' "
       "skipped='{}'>\n",
-      escaped(title), cases.size(), count("failure"), count("error"), count("skipped"));
+      title, cases.size(), count("failure"), count("error"), count("skipped"));
   for (const TestCase& test : cases) text += xml_of(test);
-  return text + "</testsuite>\n";
+  return (text + "</testsuite>\n").str();
 }
 
 }  // namespace rift::chaos::report

@@ -10,8 +10,7 @@ namespace rift::chaos::report {
 std::string in_milliseconds(Duration latency);  // rounds up, so that no latency shows as 0
 std::string level_label(Level level);           // "LOCAL_MAJORITY"
 
-// Both are empty if no request was sent.
+// Empty if no request was sent.
 std::string latency_table(const Story& story);  // at most 78 columns wide
-std::string latency_html(const Story& story);
 
 }  // namespace rift::chaos::report

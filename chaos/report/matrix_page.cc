@@ -16,7 +16,7 @@ namespace {
 
 using check::Verdict;
 
-constexpr std::string_view matrix_style = R"css(
+constexpr Literal matrix_style = R"css(
 td{white-space:normal;vertical-align:top}td.id,td.num{white-space:nowrap}
 )css";
 
@@ -26,17 +26,16 @@ std::string size_text(std::uint64_t bytes) {
                             : fmt::format("{:.0f} MB", static_cast<double>(bytes) / 1e6);
 }
 
-std::string line_html(const MatrixLine& line) {
-  const std::string name = line.report.empty()
-                               ? escaped(line.experiment)
-                               : fmt::format("<a href=\"{}\">{}</a>", escaped(line.report), escaped(line.experiment));
-  std::string reasons;
-  for (const std::string& reason : line.reasons) reasons += "<br><small>" + escaped(reason) + "</small>";
-  return fmt::format(
+Html line_html(const MatrixLine& line) {
+  const Html name =
+      line.report.empty() ? excerpt(line.experiment) : markup("<a href=\"{}\">{}</a>", line.report, line.experiment);
+  Html reasons;
+  for (const std::string& reason : line.reasons) reasons += markup("<br><small>{}</small>", reason);
+  return markup(
       "<tr><th scope=\"row\">{}</th><td>{}{}</td><td class=\"id\">{} {}</td><td>{}</td>"
       "<td>{}</td><td>{}</td><td class=\"num\">{:.0f} s</td></tr>\n",
-      name, escaped(line.title), reasons, escaped(line.keyspace), mode_label(line.mode), chip_html(line.verdict),
-      escaped(line.cost), escaped(line.proof), to_seconds(line.took));
+      name, line.title, reasons, line.keyspace, mode_label(line.mode), chip_html(line.verdict), line.cost, line.proof,
+      to_seconds(line.took));
 }
 
 }  // namespace
@@ -87,9 +86,9 @@ std::string matrix_html(const Matrix& matrix) {
   for (const MatrixLine& line : matrix.lines) ++counts[std::string(check::to_string(line.verdict))];
   std::string sums;
   for (const auto& [verdict, count] : counts) sums += fmt::format("{}{} {}", sums.empty() ? "" : ", ", count, verdict);
-  std::string lines;
+  Html lines;
   for (const MatrixLine& line : matrix.lines) lines += line_html(line);
-  return fmt::format(
+  const Html page = markup(
       "<!doctype html>\n"
       "<html lang=\"en\"><head><meta charset=\"utf-8\"><meta http-equiv=\"Content-Security-Policy\" "
       "content=\"default-src 'none'; style-src 'unsafe-inline'\"><meta name=\"viewport\" "
@@ -103,8 +102,9 @@ std::string matrix_html(const Matrix& matrix) {
       "<tbody>{}</tbody></table></div>\n"
       "<footer>To reproduce: <code>{}</code></footer></main></body></html>\n",
       html_style, matrix_style, matrix.lines.size(),
-      matrix.on == "sim" ? "rows in the simulator" : "rows on real processes", sums, matrix.seed,
-      escaped(matrix.machine), lines, escaped(matrix.command));
+      matrix.on == "sim" ? "rows in the simulator" : "rows on real processes", sums, matrix.seed, matrix.machine, lines,
+      matrix.command);
+  return page.str();
 }
 
 std::string matrix_json(const Matrix& matrix) {

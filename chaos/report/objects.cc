@@ -6,8 +6,8 @@
 #include <fmt/core.h>
 
 #include "base/text.h"
+#include "chaos/report/layout.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

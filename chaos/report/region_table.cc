@@ -8,7 +8,6 @@
 #include "chaos/report/html_parts.h"
 #include "chaos/report/latency_table.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -17,12 +16,6 @@ constexpr std::size_t region_label_width = 18;
 constexpr std::size_t region_cell_width = 10;
 constexpr std::size_t region_columns_max = 6;
 constexpr std::size_t region_width = region_label_width + region_columns_max * region_cell_width;
-
-// The reads or the writes of one keyspace at one level. All texts are fit for a terminal.
-struct RegionBlock {
-  std::string title;
-  std::vector<Cells> lines;
-};
 
 bool has_fault_shares(const Story& story) {
   return std::ranges::any_of(story.results.rows, [](const check::Row& row) {
@@ -59,45 +52,40 @@ Cells region_cells(const check::Row& row, const check::RegionFigures& one, bool 
   return cells;
 }
 
-// The entry for all clients ends each block. It is shown only if some clients have no region.
-std::vector<RegionBlock> region_blocks(const Story& story) {
+// A table for the reads or the writes of one keyspace at one level. The entry for all clients ends
+// each. It is shown only if some clients have no region.
+std::vector<Table> region_blocks(const Story& story) {
   const bool has_faults = has_fault_shares(story);
-  std::vector<RegionBlock> blocks;
+  std::vector<Table> blocks;
   for (const check::Row& row : story.results.rows) {
     std::uint64_t shown = 0;
     for (const check::RegionFigures& one : row.regions) {
-      if (shown == 0) blocks.push_back({.title = region_title(row, one), .lines = {}});
-      if (!one.region.empty() || one.attempts > shown)
-        blocks.back().lines.push_back(region_cells(row, one, has_faults));
+      if (shown == 0) blocks.push_back(titled(region_title(row, one), region_heads(story)));
+      if (!one.region.empty() || one.attempts > shown) blocks.back().add(region_cells(row, one, has_faults));
       shown = one.region.empty() ? 0 : shown + one.attempts;
     }
   }
   return blocks;
 }
 
-// The heads, and a line for each region. `to` are the columns.
-std::vector<Cells> round_trip_lines(const fault::Geography& geography, std::span<const fault::Region> to) {
-  std::vector<Cells> lines{Cells{"round trips"}};
-  for (const fault::Region& region : to) lines.front().push_back(printable(region.name));
+Table round_trips(const fault::Geography& geography) {
+  Table trips = titled("Round trips", {"round trips"});
   for (const fault::Region& from : geography.regions) {
-    Cells& line = lines.emplace_back(Cells{printable(from.name)});
-    for (const fault::Region& region : to) {
-      const double took = to_milliseconds(geography.round_trip(from.name, region.name));
-      line.push_back(from.name == region.name ? "-" : fmt::format("{:g} ms", took));
+    const std::string name = printable(from.name);
+    trips.columns.push_back({name});
+    Cells cells{Cell(name, markup("{} <small>{}</small>", name, listed(from.nodes)))};
+    for (const fault::Region& to : geography.regions) {
+      const double took = to_milliseconds(geography.round_trip(from.name, to.name));
+      cells.push_back(from.name == to.name ? "-" : fmt::format("{:g} ms", took));
     }
+    trips.add(cells);
   }
-  return lines;
+  return trips;
 }
 
-std::string region_line(const Cells& cells, const std::string& margin, std::size_t width = region_cell_width) {
-  std::string line = fitted(margin + cells.front(), region_label_width);
-  for (const std::string& cell : std::span(cells).subspan(1)) line += fitted(cell, width);
-  return ended_line(std::move(line));
-}
-
-std::string region_head_lines(const Cells& heads, std::size_t width = region_cell_width) {
-  return '\n' + region_line(heads, "", width) + std::string(region_label_width + (heads.size() - 1) * width, '-') +
-         '\n';
+Table on_region_grid(Table table, std::size_t width = region_cell_width) {
+  table.inset = 2;
+  return on_grid(std::move(table), {.first = region_label_width, .others = width});
 }
 
 std::string round_trips_text(const fault::Geography& geography) {
@@ -105,30 +93,9 @@ std::string round_trips_text(const fault::Geography& geography) {
   for (const fault::Region& region : geography.regions)
     width = std::clamp(region.name.size() + 2, width, 2 * region_cell_width);
   std::string text;
-  for (std::span rest(geography.regions); !rest.empty();) {
-    const std::size_t columns = std::min(rest.size(), (region_width - region_label_width) / width);
-    const std::vector<Cells> lines = round_trip_lines(geography, rest.first(columns));
-    text += region_head_lines(lines.front(), width);
-    for (const Cells& line : std::span(lines).subspan(1)) text += region_line(line, "  ", width);
-    rest = rest.subspan(columns);
-  }
+  for (const Table& part : split(round_trips(geography), (region_width - region_label_width) / width))
+    text += '\n' + terminal(on_region_grid(part, width));
   return text;
-}
-
-Cells escaped_cells(Cells cells) {
-  for (std::string& cell : cells) cell = escaped(cell);
-  return cells;
-}
-
-std::string round_trips_html(const fault::Geography& geography) {
-  const std::vector<Cells> lines = round_trip_lines(geography, geography.regions);
-  std::string rows;
-  for (std::size_t i = 0; i < geography.regions.size(); ++i) {
-    Cells cells = escaped_cells(lines[i + 1]);
-    cells.front() += " <small>" + listed(geography.regions[i].nodes) + "</small>";
-    rows += row_html(cells);
-  }
-  return table_html("Round trips", escaped_cells(lines.front()), rows);
 }
 
 }  // namespace
@@ -143,28 +110,22 @@ bool knows_stale_reads(const check::Row& row, const check::RegionFigures& figure
 std::string region_table(const Story& story) {
   if (story.geography.empty()) return "";
   std::string text = round_trips_text(story.geography);
-  const std::vector<RegionBlock> blocks = region_blocks(story);
+  const std::vector<Table> blocks = region_blocks(story);
   if (blocks.empty()) return text;
-  text += region_head_lines(region_heads(story));
-  for (const RegionBlock& block : blocks) {
-    text += wrapped(block.title, region_width, 0) + '\n';
-    for (const Cells& line : block.lines) text += region_line(line, "  ");
-  }
+  text += '\n' + terminal_heads(on_region_grid(blocks.front()));
+  for (const Table& block : blocks)
+    text += wrapped(block.title, region_width, 0) + '\n' + terminal_rows(on_region_grid(block));
   return text + wrapped(region_remark(story), region_width, 0) + '\n';
 }
 
-std::string regions_html(const Story& story) {
-  if (story.geography.empty()) return "";
-  std::string figures;
-  for (const RegionBlock& block : region_blocks(story)) {
-    std::string rows;
-    for (const Cells& line : block.lines) rows += row_html(escaped_cells(line));
-    figures += fmt::format("<figure><figcaption>{}</figcaption>{}</figure>", escaped(block.title),
-                           table_html(block.title, region_heads(story), rows));
-  }
+Html regions_html(const Story& story) {
+  if (story.geography.empty()) return {};
+  Html figures;
+  for (const Table& block : region_blocks(story))
+    figures += markup("<figure><figcaption>{}</figcaption>{}</figure>", block.title, table::html(block));
   if (!figures.empty())
-    figures = fmt::format("<div class='regions'>{}</div><p class='more'>{}</p>", figures, region_remark(story));
-  return section_html("Regions", round_trips_html(story.geography) + figures);
+    figures = markup("<div class='regions'>{}</div><p class='more'>{}</p>", figures, region_remark(story));
+  return section_html("Regions", table::html(round_trips(story.geography)) + figures);
 }
 
 }  // namespace rift::chaos::report

@@ -12,8 +12,7 @@ namespace rift::chaos::report {
 // any, a count of zero shows nothing.
 bool knows_stale_reads(const check::Row& row, const check::RegionFigures& figures);
 
-// Both are empty if the run had no regions.
+// Empty if the run had no regions.
 std::string region_table(const Story& story);  // at most 78 columns wide; begins with an empty line
-std::string regions_html(const Story& story);
 
 }  // namespace rift::chaos::report

@@ -10,11 +10,11 @@
 #include "base/text.h"
 #include "chaos/report/anomalies.h"
 #include "chaos/report/fault_words.h"
+#include "chaos/report/layout.h"
 #include "chaos/report/objects.h"
 #include "chaos/report/service_words.h"
 #include "chaos/report/story.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "chaos/report/layout.h"
 #include "chaos/report/story.h"
 
 namespace rift::chaos::report {
@@ -19,7 +21,7 @@ struct TimeAxis {
   Time to{};
   double x(Time time) const;
   // Ticks with seconds or minutes below them, at most `ticks_max`.
-  std::string draw(double y, int ticks_max) const;
+  Html draw(double y, int ticks_max) const;
 };
 
 struct Span {
@@ -33,35 +35,37 @@ std::vector<Span> fault_spans(const Story& story);
 // Draws a bar for each fault, with its name, in as many rows as they need to stay apart. Many
 // faults share one row.
 struct FaultLanes {
-  std::string svg;
+  Html svg;
   double height = 0;
 };
 FaultLanes draw_faults(const Story& story, const TimeAxis& axis, double right_end);
 
 // Draws the nodes on a circle. Colour and shape show the side, dashed lines the cut links, and
 // crowns the leaders before and after the first fault.
-std::string topology_svg(const Story& story);
+Html topology_svg(const Story& story);
 
 // Draws one strip per keyspace on a common time axis. Each node has a row, in which a bar per time
 // step shows the share of answered attempts. The faults stand above.
 enum class Screen : std::uint8_t { wide, narrow };
-std::string strips_svg(const Story& story, Screen screen);
+Html strips_svg(const Story& story, Screen screen);
 // The fill patterns of the strips, once for each page.
-std::string patterns_svg();
+Html patterns_svg();
 
 // Draws a lane for each node with the periods in which it led, below the faults, and marks when the
 // lost writes were acknowledged.
-std::string leaders_svg(const Story& story);
+Html leaders_svg(const Story& story);
+// The same for several stores, with what each side served. It needs no style from a page.
+Html stores_svg(std::span<const Story> stories);
 
 // Draws a crown with its lower left corner at (x, y). `is_past` makes it hollow, for a leader that
 // was replaced during the cut.
-std::string crown_svg(double x, double y, double width, bool is_past, const std::string& title);
+Html crown_svg(double x, double y, double width, bool is_past, const std::string& title);
 
 // Draws a node: a circle on the majority side, a square on the minority side.
-std::string node_svg(double x, double y, double radius, check::Side side, const std::string& name);
+Html node_svg(double x, double y, double radius, check::Side side, const std::string& name);
 
 // Draws one picture of a comic strip. Its sentence stands below and tells everything.
-std::string panel_svg(const Panel& panel, const check::Timeline& timeline);
+Html panel_svg(const Panel& panel, const check::Timeline& timeline);
 
 // Curves over time. They differ in their dashes as well as in colour.
 struct Curve {
@@ -76,7 +80,7 @@ struct Chart {
   bool is_logarithmic = false;
 };
 constexpr std::size_t curves_max = 4;
-std::string chart_svg(const Chart& chart, const Story& story);
-std::string curve_sample_svg(std::size_t number);  // for the legend
+Html chart_svg(const Chart& chart, const Story& story);
+Html curve_sample_svg(std::size_t number);  // for the legend
 
 }  // namespace rift::chaos::report

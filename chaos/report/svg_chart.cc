@@ -56,8 +56,8 @@ class Scale {
 };
 
 // A single value between two gaps becomes a short line, or it would not be seen.
-std::string path_of(const Curve& curve, const Chart& chart, const TimeAxis& axis, const Scale& scale) {
-  std::string path;
+Html path_of(const Curve& curve, const Chart& chart, const TimeAxis& axis, const Scale& scale) {
+  Html path;
   bool is_drawing = false;
   for (std::size_t i = 0; i < curve.values.size(); ++i) {
     if (!curve.values[i]) {
@@ -65,7 +65,7 @@ std::string path_of(const Curve& curve, const Chart& chart, const TimeAxis& axis
       continue;
     }
     const double x = axis.x(axis.from + chart.step * static_cast<std::int64_t>(i) + chart.step / 2);
-    path += fmt::format("{}{:.1f} {:.1f}", is_drawing ? 'L' : 'M', x, scale.y(*curve.values[i]));
+    path += markup("{}{:.1f} {:.1f}", is_drawing ? "L" : "M", x, scale.y(*curve.values[i]));
     const bool is_single = !is_drawing && (i + 1 == curve.values.size() || !curve.values[i + 1]);
     if (is_single) path += "h2";
     is_drawing = true;
@@ -75,34 +75,34 @@ std::string path_of(const Curve& curve, const Chart& chart, const TimeAxis& axis
 
 }  // namespace
 
-std::string curve_sample_svg(std::size_t number) {
-  return fmt::format("<svg width='26' height='8' aria-hidden='true'><path d='M0 4H26' class='curve c{}'/></svg>",
-                     number % curves_max);
+Html curve_sample_svg(std::size_t number) {
+  return markup("<svg width='26' height='8' aria-hidden='true'><path d='M0 4H26' class='curve c{}'/></svg>",
+                number % curves_max);
 }
 
-std::string chart_svg(const Chart& chart, const Story& story) {
+Html chart_svg(const Chart& chart, const Story& story) {
   const TimeAxis axis{.left = chart_left,
                       .width = chart_width - chart_left - chart_right,
                       .from = story.timeline.start,
                       .to = story.timeline.end};
   const Scale scale(chart);
-  std::string out = fmt::format(
-      "<svg viewBox='0 0 {} {}' role='img' aria-label='{} over time, in {}. The table below has the values.'>",
-      chart_width, chart_height, escaped(chart.title), chart.unit);
+  Html out =
+      markup("<svg viewBox='0 0 {} {}' role='img' aria-label='{} over time, in {}. The table below has the values.'>",
+             chart_width, chart_height, chart.title, chart.unit);
   for (const Span& span : fault_spans(story)) {
     const double from = axis.x(span.from);
-    out += fmt::format("<rect x='{:.1f}' y='{}' width='{:.1f}' height='{}' class='band'/>", from, chart_top,
-                       std::max(axis.x(span.to) - from, 1.0), chart_height - chart_top - chart_bottom);
+    out += markup("<rect x='{:.1f}' y='{}' width='{:.1f}' height='{}' class='band'/>", from, chart_top,
+                  std::max(axis.x(span.to) - from, 1.0), chart_height - chart_top - chart_bottom);
   }
   for (const double value : scale.grid()) {
     const double y = scale.y(value);
     const std::string label = value >= 1000 ? fmt::format("{:g}k", value / 1000) : fmt::format("{:g}", value);
-    out += fmt::format("<path d='M{} {:.1f}H{}' class='grid'/><text x='{}' y='{:.1f}' class='axis end'>{}</text>",
-                       chart_left, y, chart_width - chart_right, chart_left - 6, y + 4, label);
+    out += markup("<path d='M{} {:.1f}H{}' class='grid'/><text x='{}' y='{:.1f}' class='axis end'>{}</text>",
+                  chart_left, y, chart_width - chart_right, chart_left - 6, y + 4, label);
   }
   for (std::size_t i = 0; i < chart.curves.size(); ++i) {
-    const std::string path = path_of(chart.curves[i], chart, axis, scale);
-    if (!path.empty()) out += fmt::format("<path class='curve c{}' d='{}'/>", i % curves_max, path);
+    const Html path = path_of(chart.curves[i], chart, axis, scale);
+    if (!path.empty()) out += markup("<path class='curve c{}' d='{}'/>", i % curves_max, path);
   }
   return out + axis.draw(chart_height - chart_bottom, 7) + "</svg>";
 }

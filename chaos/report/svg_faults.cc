@@ -24,14 +24,13 @@ std::string short_name(const experiment::InjectedFault& injected, const fault::G
   return is_two_way ? "split " + sizes_of_cut(injected) : printable(injected.text, 40);
 }
 
-std::string bar(double from, double to, double y, const std::string& title) {
-  return fmt::format(
-      "<rect x='{:.1f}' y='{:.0f}' width='{:.1f}' height='{}' rx='2' class='fault'><title>{}</title></rect>", from, y,
-      std::max(to - from, 2.0), bar_height, escaped(title));
+Html bar(double from, double to, double y, const std::string& title) {
+  return markup("<rect x='{:.1f}' y='{:.0f}' width='{:.1f}' height='{}' rx='2' class='fault'><title>{}</title></rect>",
+                from, y, std::max(to - from, 2.0), bar_height, title);
 }
 
-std::string text(double x, double y, std::string_view words) {
-  return fmt::format("<text x='{:.1f}' y='{:.0f}' class='event'>{}</text>", x, y + 11, escaped(words));
+Html text(double x, double y, std::string_view words) {
+  return markup("<text x='{:.1f}' y='{:.0f}' class='event'>{}</text>", x, y + 11, words);
 }
 
 FaultLanes draw_without_names(const Story& story, const TimeAxis& axis, std::size_t count) {
@@ -49,15 +48,15 @@ double TimeAxis::x(Time time) const {
   return left + width * std::clamp(to_seconds(time - from) / length, 0.0, 1.0);
 }
 
-std::string TimeAxis::draw(double y, int ticks_max) const {
+Html TimeAxis::draw(double y, int ticks_max) const {
   const double length = to_seconds(to - from);
   double step = 5;
   while (length / step > ticks_max) step *= step == 30 || step == 15 ? 2 : step == 5 ? 3 : 2;
-  std::string text;
+  Html text;
   for (double second = 0; second <= length + 1e-9; second += step) {
     const double at = x(from + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(second)));
     const std::string label = step < 60 ? fmt::format("{:.0f} s", second) : fmt::format("{:.0f} min", second / 60);
-    text += fmt::format(
+    text += markup(
         "<line x1='{0:.1f}' y1='{1:.1f}' x2='{0:.1f}' y2='{2:.1f}' class='tick'/><text x='{0:.1f}' y='{3:.1f}' "
         "class='axis'>{4}</text>",
         at, y, y + 5, y + 18, label);

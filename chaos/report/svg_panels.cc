@@ -1,8 +1,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include <fmt/core.h>
-
 #include "chaos/report/svg.h"
 #include "chaos/report/words.h"
 
@@ -19,20 +17,20 @@ constexpr double box_width = 120;
 constexpr std::size_t letters_max = 15;
 constexpr std::size_t nodes_drawn_max = 5;  // in one row
 
-std::string words(double x, double y, std::string_view css, std::string_view text) {
-  return fmt::format("<text x='{:.1f}' y='{:.1f}' class='{}'>{}</text>", x, y, css, escaped(text, letters_max));
+Html words(double x, double y, std::string_view css, std::string_view text) {
+  return markup("<text x='{:.1f}' y='{:.1f}' class='{}'>{}</text>", x, y, css, excerpt(text, letters_max));
 }
 
-std::string arrow(double from, double to) {
+Html arrow(double from, double to) {
   const double back = from < to ? -7 : 7;
-  return fmt::format("<path d='M{0:.0f} {1:.0f}H{2:.0f}m{3:.0f} -5l{4:.0f} 5l{3:.0f} 5' class='arrow'/>", from,
-                     panel_middle, to, back, -back);
+  return markup("<path d='M{0:.0f} {1:.0f}H{2:.0f}m{3:.0f} -5l{4:.0f} 5l{3:.0f} 5' class='arrow'/>", from, panel_middle,
+                to, back, -back);
 }
 
 // What is stored, as a sheet of paper: what came, and what is missing.
-std::string sheet(const Panel& panel, double left) {
-  std::string out = fmt::format("<rect x='{}' y='14' width='{}' height='{}' rx='4' class='sheet'/>", left, box_width,
-                                panel_height - 28);
+Html sheet(const Panel& panel, double left) {
+  Html out =
+      markup("<rect x='{}' y='14' width='{}' height='{}' rx='4' class='sheet'/>", left, box_width, panel_height - 28);
   const bool has_both = !panel.label.empty() && !panel.gone.empty();
   const double x = left + box_width / 2;
   if (!panel.label.empty()) out += words(x, has_both ? panel_middle - 7 : panel_middle + 5, "word", panel.label);
@@ -40,19 +38,19 @@ std::string sheet(const Panel& panel, double left) {
   const double y = has_both ? panel_middle + 19 : panel_middle + 5;
   const double half = 3.9 * static_cast<double>(std::min(panel.gone.size(), letters_max)) + 4;
   return out + words(x, y, "word gone", panel.gone) +
-         fmt::format("<path d='M{:.1f} {:.1f}h{:.1f}' class='strike'/>", x - half, y - 5, 2 * half);
+         markup("<path d='M{:.1f} {:.1f}h{:.1f}' class='strike'/>", x - half, y - 5, 2 * half);
 }
 
 // The nodes of each side, with a dashed line between the sides. A fault of another kind puts a
 // cross beside the nodes that it hit.
-std::string fault(const Panel& panel, const check::Timeline& timeline) {
+Html fault(const Panel& panel, const check::Timeline& timeline) {
   if (panel.groups.empty()) return words(panel_width / 2, panel_middle + 5, "word", "fault");
-  std::string out;
+  Html out;
   const double column = panel_width / static_cast<double>(panel.groups.size());
   for (std::size_t i = 0; i < panel.groups.size(); ++i) {
     const std::vector<NodeId>& nodes = panel.groups[i];
     const double from = column * static_cast<double>(i);
-    if (i > 0) out += fmt::format("<path d='M{:.1f} 6V{:.0f}' class='cut'/>", from, panel_height - 6);
+    if (i > 0) out += markup("<path d='M{:.1f} 6V{:.0f}' class='cut'/>", from, panel_height - 6);
     const std::size_t shown = std::min(nodes.size(), nodes_drawn_max);
     const std::size_t per_row = column < 90 ? 1 : 2;
     const double rows = std::ceil(static_cast<double>(shown) / static_cast<double>(per_row));
@@ -64,7 +62,7 @@ std::string fault(const Panel& panel, const check::Timeline& timeline) {
       const double y = panel_middle + (static_cast<double>(row) - (rows - 1) / 2) * 2.2 * radius;
       out += node_svg(x, y, radius, timeline.side_of(nodes[at]), to_string(nodes[at]));
       if (panel.groups.size() == 1)
-        out += fmt::format("<path d='M{:.1f} {:.1f}l10 10m0 -10l-10 10' class='strike'/>", x + radius + 4, y - 5);
+        out += markup("<path d='M{:.1f} {:.1f}l10 10m0 -10l-10 10' class='strike'/>", x + radius + 4, y - 5);
     }
   }
   return out;
@@ -72,8 +70,8 @@ std::string fault(const Panel& panel, const check::Timeline& timeline) {
 
 }  // namespace
 
-std::string panel_svg(const Panel& panel, const check::Timeline& timeline) {
-  std::string out = fmt::format("<svg viewBox='0 0 {} {}' aria-hidden='true'>", panel_width, panel_height);
+Html panel_svg(const Panel& panel, const check::Timeline& timeline) {
+  Html out = markup("<svg viewBox='0 0 {} {}' aria-hidden='true'>", panel_width, panel_height);
   const auto client = [&] {
     return node_svg(node_x, panel_middle, panel_node_radius, timeline.side_of(panel.node), node_label(panel.node));
   };

@@ -66,7 +66,7 @@ bool is_drawn(const Strip& strip, const check::NodeSeries& series) {
 
 // The rectangles of one node by class: one path each is far smaller than single shapes.
 struct Paths {
-  std::string ok, wait, old, no;
+  Html ok, wait, old, no;
 };
 
 class Strips {
@@ -82,7 +82,7 @@ class Strips {
         row_height_(is_dense_ ? 6 : 17),
         row_pitch_(is_dense_ ? 7 : label_pitch) {}
 
-  std::string draw() {
+  Html draw() {
     const double strips_width = strips_left + axis_.width + strips_right;
     const FaultLanes faults = draw_faults(story_, axis_, strips_width);
     const double top = faults.height + head_height;
@@ -91,7 +91,7 @@ class Strips {
       y = strip(story_.strips[i], i, y) + strip_gap;
     }
     y -= strip_gap;
-    return fmt::format(
+    return markup(
                "<svg viewBox='0 0 {} {:.0f}' role='img' aria-label='For each node, the share of requests "
                "that it served over time, below the faults'>",
                strips_width, y + axis_height) +
@@ -100,30 +100,27 @@ class Strips {
   }
 
  private:
-  std::string bands(double from, double to) const {
+  Html bands(double from, double to) const {
     const std::vector<Span> spans = fault_spans(story_);
-    std::string text;
+    Html text;
     for (const Span& span : spans) {
       const double begin = axis_.x(span.from), end = std::max(axis_.x(span.to), begin + 1);
-      text +=
-          fmt::format("<rect x='{:.1f}' y='0' width='{:.1f}' height='{:.1f}' class='band'/>", begin, end - begin, to);
+      text += markup("<rect x='{:.1f}' y='0' width='{:.1f}' height='{:.1f}' class='band'/>", begin, end - begin, to);
       if (spans.size() > edges_max) continue;
       for (const double x : {begin, end})
-        text +=
-            fmt::format("<line x1='{0:.1f}' y1='{1:.1f}' x2='{0:.1f}' y2='{2:.1f}' class='edge'/>", x, from, to + 4);
+        text += markup("<line x1='{0:.1f}' y1='{1:.1f}' x2='{0:.1f}' y2='{2:.1f}' class='edge'/>", x, from, to + 4);
     }
     if (!spans.empty())
-      text += fmt::format("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>",
-                          strips_left + axis_.width + strips_right / 2, std::max(from, 10.0),
-                          "after " + in_seconds(story_.timeline.grace()));
+      text += markup("<text x='{:.1f}' y='{:.1f}' class='head'>{}</text>", strips_left + axis_.width + strips_right / 2,
+                     std::max(from, 10.0), "after " + in_seconds(story_.timeline.grace()));
     return text;
   }
 
   double strip(const Strip& strip, std::size_t number, double y) {
-    text_ += fmt::format("<text x='0' y='{:.1f}' class='title'>{} <tspan class='name'>{}</tspan></text>", y + 15,
-                         number < story_.results.rows.size() ? escaped(mode_label(story_.results.rows[number]))
-                                                             : escaped(mode_label(strip.mode)),
-                         escaped(strip.keyspace, 64));
+    text_ += markup("<text x='0' y='{:.1f}' class='title'>{} <tspan class='name'>{}</tspan></text>", y + 15,
+                    number < story_.results.rows.size() ? mode_label(story_.results.rows[number])
+                                                        : std::string(mode_label(strip.mode)),
+                    excerpt(strip.keyspace, 64));
     y += title_height;
     for (check::Side side : {check::Side::majority, check::Side::minority, check::Side::none}) {
       const double from = y;
@@ -147,13 +144,13 @@ class Strips {
 
   void label(NodeId node, check::Side side, double y) {
     if (side != check::Side::none) text_ += node_svg(8, y + row_height_ / 2, 5, side, "");
-    text_ += fmt::format("<text x='20' y='{:.1f}' class='label'>{}</text>", y + row_height_ / 2 + 4, node_label(node));
+    text_ += markup("<text x='20' y='{:.1f}' class='label'>{}</text>", y + row_height_ / 2 + 4, node_label(node));
   }
 
   void row(const check::NodeSeries& series, double y) {
-    if (is_dense_) text_ += fmt::format("<g><title>{}</title>", node_label(series.node));
-    text_ += fmt::format("<rect x='{}' y='{:.1f}' width='{}' height='{}' class='lane'/>", strips_left, y, axis_.width,
-                         row_height_);
+    if (is_dense_) text_ += markup("<g><title>{}</title>", node_label(series.node));
+    text_ += markup("<rect x='{}' y='{:.1f}' width='{}' height='{}' class='lane'/>", strips_left, y, axis_.width,
+                    row_height_);
     const std::span<const check::Step> steps = series.steps;
     const std::size_t joined = steps.size() / static_cast<std::size_t>(axis_.width / bar_width_min) + 1;
     const auto bar_at = [&](std::size_t at) { return bar_of(steps.subspan(at, std::min(joined, steps.size() - at))); };
@@ -167,7 +164,7 @@ class Strips {
     }
     for (const auto& [css, path] : {std::pair{"ok", &paths.ok}, std::pair{"wait", &paths.wait},
                                     std::pair{"old", &paths.old}, std::pair{"no", &paths.no}}) {
-      if (!path->empty()) text_ += fmt::format("<path class='{}' d='{}'/>", css, *path);
+      if (!path->empty()) text_ += markup("<path class='{}' d='{}'/>", css, *path);
     }
     if (is_dense_) text_ += "</g>";
   }
@@ -179,11 +176,11 @@ class Strips {
     const double x = axis_.x(timeline_.start + check::strip_step * static_cast<std::int64_t>(from));
     const double w = axis_.x(timeline_.start + check::strip_step * static_cast<std::int64_t>(to)) - x;
     double bottom = y + row_height_;
-    const auto part = [&](int filled, std::string& path) {
+    const auto part = [&](int filled, Html& path) {
       if (filled == 0) return;
       const double height = row_height_ * filled / 8;
       bottom -= height;
-      path += fmt::format("M{:.1f} {:.1f}h{:.1f}v{:.1f}h-{:.1f}z", x, bottom, w, height, w);
+      path += markup("M{:.1f} {:.1f}h{:.1f}v{:.1f}h-{:.1f}z", x, bottom, w, height, w);
     };
     part(bar.answered - bar.stale - bar.waiting, paths.ok);
     part(bar.waiting, paths.wait);
@@ -212,7 +209,7 @@ class Strips {
                                                                 : m.roaming.all;
     if (tally.attempts == 0) return;
     const double x = strips_left + axis_.width + 8;
-    text_ += fmt::format(
+    text_ += markup(
         "<path d='M{:.1f} {:.1f}h4v{:.1f}h-4' class='bracket'/><text x='{:.1f}' y='{:.1f}' class='ratio'>{}</text>", x,
         from, to - from, x + 14, (from + to) / 2 + 6, answered(tally));
   }
@@ -223,20 +220,21 @@ class Strips {
   bool is_dense_;  // thin rows, of which every third has a label
   double row_height_;
   double row_pitch_;
-  std::string text_;
+  Html text_;
 };
 
 }  // namespace
 
-std::string strips_svg(const Story& story, Screen screen) { return Strips(story, screen).draw(); }
+Html strips_svg(const Story& story, Screen screen) { return Strips(story, screen).draw(); }
 
-std::string patterns_svg() {
-  return "<svg class='patterns' aria-hidden='true'><defs><pattern id='hatch' width='5' height='5' "
-         "patternTransform='rotate(45)' patternUnits='userSpaceOnUse'><rect width='5' height='5' "
-         "class='no-back'/><rect width='2' height='5' class='no-line'/></pattern><pattern id='dots' width='4' "
-         "height='4' patternUnits='userSpaceOnUse'><rect width='4' height='4' class='old-back'/><circle cx='2' "
-         "cy='2' r='.9' class='old-dot'/></pattern><pattern id='lines' width='4' height='4' "
-         "patternUnits='userSpaceOnUse'><rect width='4' height='2' class='maj'/></pattern></defs></svg>";
+Html patterns_svg() {
+  return markup(
+      "<svg class='patterns' aria-hidden='true'><defs><pattern id='hatch' width='5' height='5' "
+      "patternTransform='rotate(45)' patternUnits='userSpaceOnUse'><rect width='5' height='5' "
+      "class='no-back'/><rect width='2' height='5' class='no-line'/></pattern><pattern id='dots' width='4' "
+      "height='4' patternUnits='userSpaceOnUse'><rect width='4' height='4' class='old-back'/><circle cx='2' "
+      "cy='2' r='.9' class='old-dot'/></pattern><pattern id='lines' width='4' height='4' "
+      "patternUnits='userSpaceOnUse'><rect width='4' height='2' class='maj'/></pattern></defs></svg>");
 }
 
 }  // namespace rift::chaos::report

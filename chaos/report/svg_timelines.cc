@@ -7,12 +7,10 @@
 
 #include "base/node_list.h"
 #include "base/text.h"
-#include "chaos/report/comparison.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/leadership.h"
 #include "chaos/report/svg.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -39,7 +37,7 @@ constexpr Ink unserved_ink{"url(#unserved)", "not served"};
 constexpr Ink lost_ink{"#d1242f", "acknowledged, then lost"};
 
 // Overrides the style of a page that includes the picture.
-constexpr std::string_view sheet_head =
+constexpr Literal sheet_head =
     "<style>svg.stores text{fill:#17202a;font:12px system-ui,'Segoe UI',Roboto,Arial,sans-serif}"
     "svg.stores .title{font-size:15px;font-weight:700}svg.stores .event{font-weight:700}"
     "svg.stores .name{fill:#56606c;font-size:12px;font-weight:400}svg.stores .gone{fill:#a34700}"
@@ -51,7 +49,7 @@ constexpr std::string_view sheet_head =
     "<rect width='100%' height='100%' fill='#fff'/>";
 
 std::string clipped(const std::string& text, std::size_t columns) {
-  return on_one_line(fitted(printable(on_one_line(text)), columns));
+  return on_one_line(table::clipped(printable(on_one_line(text)), columns - 1));
 }
 
 // The steps of all nodes on one side, `joined` at a time.
@@ -82,7 +80,7 @@ class Timelines {
  public:
   explicit Timelines(Time end) : axis_{.left = lanes_left, .width = lanes_width, .from = Time(), .to = end} {}
 
-  std::string draw_leaders(const Story& story) {
+  Html draw_leaders(const Story& story) {
     const FaultLanes faults = draw_faults(story, axis_, sheet_width);
     front_ += faults.svg;
     y_ = faults.height + group_gap;
@@ -100,11 +98,11 @@ class Timelines {
     std::vector<Ink> inks{leader_ink, rival_ink};
     if (!story.results.rows.empty()) inks.push_back(lost_ink);
     add_legend(inks);
-    return fmt::format("<svg viewBox='0 0 {} {}' role='img' aria-label='Who led when'>{}{}</svg>", sheet_width, y_,
-                       back_, front_);
+    return markup("<svg viewBox='0 0 {} {}' role='img' aria-label='Who led when'>{}{}</svg>", sheet_width, y_, back_,
+                  front_);
   }
 
-  std::string draw_stores(std::span<const Story> stories) {
+  Html draw_stores(std::span<const Story> stories) {
     y_ = sheet_margin;
     add_legend({leader_ink, rival_ink, served_ink, stale_ink, unserved_ink, lost_ink});
     for (const Story& story : stories) {
@@ -115,7 +113,7 @@ class Timelines {
       add_faults(story, top);
       if (y_ > top) add_axis();
     }
-    return fmt::format(
+    return markup(
         "<svg xmlns='http://www.w3.org/2000/svg' class='stores' width='{0}' height='{1}' viewBox='0 0 {0} {1}' "
         "role='img' "
         "aria-label='For each store: who led when, what each side served, and the lost writes'>{2}{3}{4}</svg>\n",
@@ -126,30 +124,30 @@ class Timelines {
   static constexpr std::size_t name_columns = 22;
 
   void write(double x, std::string_view css, std::string_view words) {
-    front_ += fmt::format("<text x='{:.0f}' y='{}' class='{}'>{}</text>", x, y_ + thin_height - 1, css, escaped(words));
+    front_ += markup("<text x='{:.0f}' y='{}' class='{}'>{}</text>", x, y_ + thin_height - 1, css, words);
   }
 
   // A part of the current lane; `low` and `high` are shares of its height.
-  std::string box(Span span, double low = 0, double high = 1) const {
+  Html box(Span span, double low = 0, double high = 1) const {
     if (high <= low) return {};
     const double left = axis_.x(span.from);
-    return fmt::format("M{0:.1f} {1:.1f}H{2:.1f}V{3:.1f}H{0:.1f}z", left, y_ + thin_height * (1 - high),
-                       std::max(axis_.x(span.to), left + 1), y_ + thin_height * (1 - low));
+    return markup("M{0:.1f} {1:.1f}H{2:.1f}V{3:.1f}H{0:.1f}z", left, y_ + thin_height * (1 - high),
+                  std::max(axis_.x(span.to), left + 1), y_ + thin_height * (1 - low));
   }
 
-  void paint(const Ink& ink, const std::string& path) {
-    if (!path.empty()) front_ += fmt::format("<path fill='{}' d='{}'/>", ink.fill, path);
+  void paint(const Ink& ink, const Html& path) {
+    if (!path.empty()) front_ += markup("<path fill='{}' d='{}'/>", ink.fill, path);
   }
 
   void begin_lane(std::string_view name, std::string_view figure) {
     write(lanes_left - 6, "axis end", name);
     if (!figure.empty()) write(lanes_left + lanes_width + 8, "label", figure);
-    front_ += fmt::format("<path class='lane' d='{}'/>", box({axis_.from, axis_.to}));
+    front_ += markup("<path class='lane' d='{}'/>", box({axis_.from, axis_.to}));
   }
 
   void add_heading(const Story& story) {
     const check::Subject& subject = story.results.subject;
-    front_ += fmt::format("<path class='grid' d='M0 {}h{}'/>", y_, sheet_width);
+    front_ += markup("<path class='grid' d='M0 {}h{}'/>", y_, sheet_width);
     y_ += 10;
     std::string title = clipped(story.store(), 80);
     if (story.results.application)
@@ -179,7 +177,7 @@ class Timelines {
     }
     const std::vector<TwoLeaders> periods = find_two_leaders(story.claims, keyspace);
     for (const auto& [node, spans] : led) {
-      std::string all, rivalled;
+      Html all, rivalled;
       for (const Span& span : spans) all += box(span);
       for (const TwoLeaders& two : periods) {
         if (two.earlier == node || two.later == node) rivalled += box({two.from, two.to});
@@ -212,7 +210,7 @@ class Timelines {
   void add_side(const Story& story, const Strip& strip, check::Side side, const check::Tally& during) {
     const std::size_t joined =
         std::max(bar_steps_min, static_cast<std::size_t>((axis_.to - axis_.from) / check::strip_step) / bars_max);
-    std::string served, stale, unserved;
+    Html served, stale, unserved;
     Span span{story.timeline.start, story.timeline.start};
     for (const check::Step& step : side_steps(story, strip, side, joined)) {
       span = {span.to, span.to + check::strip_step * static_cast<std::int64_t>(joined)};
@@ -234,7 +232,7 @@ class Timelines {
   // A mark for each loss, on a line that spans their window. `times` must not be empty.
   void add_losses(const std::vector<Time>& times) {
     begin_lane("lost", counted(times.size(), "write lost", "writes lost"));
-    std::string marks = box({times.front(), times.back()}, 0.45, 0.55);
+    Html marks = box({times.front(), times.back()}, 0.45, 0.55);
     double free_from = 0;
     for (const Time time : times) {
       if (axis_.x(time) < free_from) continue;
@@ -250,10 +248,9 @@ class Timelines {
     const std::vector<Span> spans = fault_spans(story);
     for (const Span& span : spans) {
       const double left = axis_.x(span.from), right = std::max(axis_.x(span.to), left + 1);
-      back_ += fmt::format("<path class='band' d='M{0:.1f} {1}H{2:.1f}V{3}H{0:.1f}z'/>", left, top - 4, right, y_ - 4);
+      back_ += markup("<path class='band' d='M{0:.1f} {1}H{2:.1f}V{3}H{0:.1f}z'/>", left, top - 4, right, y_ - 4);
       if (spans.size() <= outlined_max)
-        front_ +=
-            fmt::format("<path class='edge' d='M{0:.1f} {1}V{3}M{2:.1f} {1}V{3}'/>", left, top - 4, right, y_ - 4);
+        front_ += markup("<path class='edge' d='M{0:.1f} {1}V{3}M{2:.1f} {1}V{3}'/>", left, top - 4, right, y_ - 4);
     }
   }
 
@@ -265,26 +262,26 @@ class Timelines {
   void add_legend(const std::vector<Ink>& inks) {
     double x = sheet_margin;
     for (const Ink& ink : inks) {
-      paint(ink, fmt::format("M{:.0f} {}h14v{}h-14z", x, y_, thin_height));
+      paint(ink, markup("M{:.0f} {}h14v{}h-14z", x, y_, thin_height));
       write(x + 19, "label", ink.meaning);
       x += 36 + 6.4 * static_cast<double>(ink.meaning.size());
     }
-    front_ += fmt::format("<path class='band edge' d='M{:.0f} {}h14v{}h-14z'/>", x, y_, thin_height);
+    front_ += markup("<path class='band edge' d='M{:.0f} {}h14v{}h-14z'/>", x, y_, thin_height);
     write(x + 19, "label", "fault");
     y_ += 20;
   }
 
   TimeAxis axis_;
   double y_ = 0;
-  std::string back_;
-  std::string front_;
+  Html back_;
+  Html front_;
 };
 
 }  // namespace
 
-std::string leaders_svg(const Story& story) { return Timelines(story.timeline.end).draw_leaders(story); }
+Html leaders_svg(const Story& story) { return Timelines(story.timeline.end).draw_leaders(story); }
 
-std::string comparison_svg(std::span<const Story> stories) {
+Html stores_svg(std::span<const Story> stories) {
   Time end{};
   for (const Story& story : stories) end = std::max(end, story.timeline.end);
   return Timelines(end).draw_stores(stories);

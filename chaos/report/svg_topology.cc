@@ -55,10 +55,10 @@ std::set<std::pair<NodeId, NodeId>> cut_links(const Story& story) {
 }
 
 // A link has two halves. Each shows what the node at its end sends.
-std::string link_svg(const PlacedNode& a, const PlacedNode& b, bool is_cut_from_a, bool is_cut_from_b) {
+Html link_svg(const PlacedNode& a, const PlacedNode& b, bool is_cut_from_a, bool is_cut_from_b) {
   const auto line = [](double x1, double y1, double x2, double y2, bool is_cut) {
-    return fmt::format("<line x1='{:.1f}' y1='{:.1f}' x2='{:.1f}' y2='{:.1f}' class='{}'/>", x1, y1, x2, y2,
-                       is_cut ? "cut" : "link");
+    return markup("<line x1='{:.1f}' y1='{:.1f}' x2='{:.1f}' y2='{:.1f}' class='{}'/>", x1, y1, x2, y2,
+                  is_cut ? "cut" : "link");
   };
   if (is_cut_from_a == is_cut_from_b) return line(a.x, a.y, b.x, b.y, is_cut_from_a);
   const double x = (a.x + b.x) / 2, y = (a.y + b.y) / 2;
@@ -66,13 +66,13 @@ std::string link_svg(const PlacedNode& a, const PlacedNode& b, bool is_cut_from_
 }
 
 // Marks the last leader before the cut and the last one elected during it.
-std::string crowns_svg(const Story& story, const std::vector<PlacedNode>& placed) {
+Html crowns_svg(const Story& story, const std::vector<PlacedNode>& placed) {
   NodeId before, during;
   for (const experiment::Leader& change : story.leaders) {
     if (change.at <= story.timeline.cut) before = change.node;
     if (story.timeline.is_cut_at(change.at)) during = change.node;
   }
-  std::string out;
+  Html out;
   for (const PlacedNode& one : placed) {
     const bool is_past = one.node == before && during != NodeId() && during != before;
     if (one.node != before && one.node != during) continue;
@@ -84,32 +84,29 @@ std::string crowns_svg(const Story& story, const std::vector<PlacedNode>& placed
 
 }  // namespace
 
-std::string crown_svg(double x, double y, double outline_width, bool is_past, const std::string& title) {
+Html crown_svg(double x, double y, double outline_width, bool is_past, const std::string& title) {
   const double unit = outline_width / 12;
   const auto at = [&](double dx, double dy) { return fmt::format("{:.1f},{:.1f} ", x + dx * unit, y - dy * unit); };
-  return fmt::format("<polygon points='{}{}{}{}{}{}{}' class='{}'><title>{}</title></polygon>", at(0, 0), at(0, 7),
-                     at(3, 4), at(6, 9), at(9, 4), at(12, 7), at(12, 0), is_past ? "crown past" : "crown",
-                     escaped(title));
+  return markup("<polygon points='{}{}{}{}{}{}{}' class='{}'><title>{}</title></polygon>", at(0, 0), at(0, 7), at(3, 4),
+                at(6, 9), at(9, 4), at(12, 7), at(12, 0), is_past ? "crown past" : "crown", title);
 }
 
-std::string node_svg(double x, double y, double radius, check::Side side, const std::string& name) {
-  const std::string shape =
+Html node_svg(double x, double y, double radius, check::Side side, const std::string& name) {
+  const Html shape =
       side == check::Side::minority
-          ? fmt::format("<rect x='{0:.1f}' y='{1:.1f}' width='{2:.1f}' height='{2:.1f}' rx='{3:.1f}' class='min'/>",
-                        x - 0.9 * radius, y - 0.9 * radius, 1.8 * radius, radius / 4)
-          : fmt::format("<circle cx='{:.1f}' cy='{:.1f}' r='{}' class='maj'/>", x, y, radius);
-  return name.empty() ? shape
-                      : shape + fmt::format("<text x='{:.1f}' y='{:.1f}' class='node'>{}</text>", x, y + 5, name);
+          ? markup("<rect x='{0:.1f}' y='{1:.1f}' width='{2:.1f}' height='{2:.1f}' rx='{3:.1f}' class='min'/>",
+                   x - 0.9 * radius, y - 0.9 * radius, 1.8 * radius, radius / 4)
+          : markup("<circle cx='{:.1f}' cy='{:.1f}' r='{}' class='maj'/>", x, y, radius);
+  return name.empty() ? shape : shape + markup("<text x='{:.1f}' y='{:.1f}' class='node'>{}</text>", x, y + 5, name);
 }
 
 // The mesh of a large cluster would be a grey disc. So each node shows only its links to the two
 // neighbours on the ring, and one of its cut links.
-std::string topology_svg(const Story& story) {
+Html topology_svg(const Story& story) {
   const std::vector<PlacedNode> placed = place_nodes(story.timeline);
   const auto cut = cut_links(story);
-  std::string out =
-      fmt::format("<svg viewBox='0 0 {} {}' role='img' aria-label='The nodes and the links that were cut'>",
-                  topology_width, topology_height);
+  Html out = markup("<svg viewBox='0 0 {} {}' role='img' aria-label='The nodes and the links that were cut'>",
+                    topology_width, topology_height);
   const std::size_t count = placed.size();
   const auto is_cut = [&](std::size_t from, std::size_t to) {
     return cut.contains({placed[from].node, placed[to].node});
@@ -129,10 +126,9 @@ std::string topology_svg(const Story& story) {
   for (const auto& [i, j] : links) out += link_svg(placed[i], placed[j], is_cut(i, j), is_cut(j, i));
   for (const PlacedNode& one : placed) {
     const std::string name = to_string(one.node);
-    out += count <= named_nodes_max
-               ? node_svg(one.x, one.y, radius_among(count), one.side, name)
-               : fmt::format("<g><title>{}</title>{}</g>", name,
-                             node_svg(one.x, one.y, std::round(radius_among(count)), one.side, ""));
+    out += count <= named_nodes_max ? node_svg(one.x, one.y, radius_among(count), one.side, name)
+                                    : markup("<g><title>{}</title>{}</g>", name,
+                                             node_svg(one.x, one.y, std::round(radius_among(count)), one.side, ""));
   }
   return out + crowns_svg(story, placed) + "</svg>";
 }

@@ -13,7 +13,6 @@
 #include "chaos/report/region_table.h"
 #include "chaos/report/story.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -25,43 +24,24 @@ constexpr std::size_t narrow_width = 15;  // of three columns, if every cell fit
 constexpr std::size_t table_width = label_width + columns_max * column_width;
 constexpr std::size_t indent = 4;
 
-std::string row_name(const check::Row& row) {
-  return fmt::format("{} {}", mode_label(row), printable(row.keyspace, 64));
-}
-
-Figure heads_of(const Story& story) {
-  Figure heads{.label = story.is_of_other_store() ? story.store() : "", .cells = {}};
-  for (const check::Row& row : story.results.rows)
-    heads.cells.push_back(story.is_of_other_store() ? printable(row.keyspace, 64) : row_name(row));
-  return heads;
-}
-
-bool is_narrow(const Figure& figure) {
-  return std::ranges::all_of(figure.cells, [](const std::string& cell) { return cell.size() < narrow_width; });
+// Whether every cell but the labels fits a narrow column.
+bool is_narrow(const Table& figures) {
+  const auto fits = [](const Cell& cell) { return cell.text.size() < narrow_width; };
+  const auto row_fits = [&fits](const table::Row& row) {
+    return std::ranges::all_of(std::span(row.cells).subspan(1), fits);
+  };
+  return std::ranges::all_of(std::span(figures.columns).subspan(1), fits, &table::Column::head) &&
+         std::ranges::all_of(figures.rows, row_fits);
 }
 
 std::string tables(const Story& story, const TableOptions& options) {
-  const auto& rows = story.results.rows;
-  const Figure heads = heads_of(story);
-  const std::vector<Figure> figures = figures_of(story);
-  const bool fits_one_more =
-      rows.size() == columns_max + 1 && is_narrow(heads) && std::ranges::all_of(figures, is_narrow);
-  const std::size_t columns = fits_one_more ? rows.size() : columns_max;
-  const std::size_t width = fits_one_more ? narrow_width : column_width;
+  const Table figures = figures_of(story, options);
+  const bool fits_one_more = story.results.rows.size() == columns_max + 1 && is_narrow(figures);
   std::string text;
-  for (std::size_t from = 0; from < rows.size(); from += columns) {
-    const std::size_t to = std::min(from + columns, rows.size());
-    const auto line_of = [&](const Figure& figure) {
-      std::string line = fitted(figure.label, label_width);
-      for (std::size_t i = from; i < to; ++i) line += fitted(figure.cells[i], width);
-      return ended_line(std::move(line));
-    };
-    std::string verdicts = fitted("verdict", label_width);
-    for (std::size_t i = from; i < to; ++i) verdicts += verdict_cell(rows[i].verdict, width, options);
-    if (from > 0) text += '\n';
-    text += line_of(heads) + std::string(std::min(label_width + width * (to - from), table_width), '-') + '\n';
-    text += ended_line(std::move(verdicts));
-    for (const Figure& figure : figures) text += line_of(figure);
+  for (Table part : split(figures, fits_one_more ? columns_max + 1 : columns_max)) {
+    part = on_grid(part, {.first = label_width, .others = fits_one_more ? narrow_width : column_width});
+    part.rule = std::min(part.rule, table_width);
+    text += (text.empty() ? "" : "\n") + terminal(part);
   }
   return text;
 }

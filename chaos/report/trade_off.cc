@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "chaos/report/conditions.h"
+#include "chaos/report/layout.h"
 #include "chaos/report/words.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -31,14 +31,15 @@ struct StoreCosts {
 };
 
 std::string costs_table(const std::vector<StoreCosts>& stores) {
-  std::string text;
+  Table costs{.columns = {{.head = "In the whole run", .width = trade_off_label_width, .gap = 0}}};
+  for (const StoreCosts& store : stores)
+    costs.columns.push_back({.head = store.name(), .width = 14, .align = table::Align::right, .gap = 0});
   const auto line = [&](std::string_view label, const std::function<std::string(const StoreCosts&)>& cell) {
-    text += fitted(label, trade_off_label_width);
-    for (const StoreCosts& store : stores) text += fmt::format("{:>14}", cell(store));
-    text += '\n';
+    Cells cells{label};
+    for (const StoreCosts& store : stores) cells.push_back(cell(store));
+    costs.add(cells);
   };
   const auto lost = [](const StoreCosts& it, std::uint64_t count) { return it.toll ? grouped(count) : "unknown"; };
-  line("In the whole run", &StoreCosts::name);
   line("requests served", [](const auto& it) { return grouped(it.fates.answered); });
   line("requests refused", [](const auto& it) { return grouped(it.fates.refused); });
   line("requests without an answer", [](const auto& it) { return grouped(it.fates.silent); });
@@ -51,7 +52,7 @@ std::string costs_table(const std::vector<StoreCosts>& stores) {
   line("bugs that the checker found", [](const auto& it) {
     return it.is_judged_good() ? "none" : it.row.verdict == check::Verdict::fail ? "SOME" : "unknown";
   });
-  return text;
+  return terminal(costs);
 }
 
 // Only a run in which each store made its choice may name the trade-off.

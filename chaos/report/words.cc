@@ -38,23 +38,6 @@ void each_symbol(std::string_view text, std::string_view replacement, Add add) {
   }
 }
 
-std::string_view entity_of(std::string_view symbol) {
-  switch (symbol.front()) {
-    case '&':
-      return "&amp;";
-    case '<':
-      return "&lt;";
-    case '>':
-      return "&gt;";
-    case '"':
-      return "&quot;";
-    case '\'':
-      return "&#39;";
-    default:
-      return symbol;
-  }
-}
-
 }  // namespace
 
 std::string percent(double ratio) {
@@ -144,27 +127,6 @@ std::string printable(std::string_view text, std::size_t bytes_max) {
   std::string out;
   each_symbol(shortened(text, bytes_max), "?", [&](std::string_view symbol) { out += symbol; });
   return text.size() > bytes_max ? out.append(ellipsis) : out;
-}
-
-std::string escaped(std::string_view text, std::size_t bytes_max) {
-  std::string out;
-  each_symbol(shortened(text, bytes_max), "\xEF\xBF\xBD", [&](std::string_view symbol) { out += entity_of(symbol); });
-  return text.size() > bytes_max ? out.append(ellipsis) : out;
-}
-
-std::string escaped_lines(std::string_view text, std::size_t bytes_max) {
-  const bool is_cut = text.size() > bytes_max;
-  text = shortened(text, bytes_max);
-  std::string out;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    std::string line(text.substr(0, end));
-    std::replace(line.begin(), line.end(), '\t', ' ');
-    std::erase(line, '\r');
-    out += escaped(line, line.size()) + '\n';
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return is_cut ? out.append(ellipsis) : out;
 }
 
 }  // namespace rift::chaos::report

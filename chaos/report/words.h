@@ -7,11 +7,8 @@
 #include <vector>
 
 #include "chaos/check/row.h"
-#include "table/width.h"
 
 namespace rift::chaos::report {
-
-using table::ended_line, table::fitted, table::wrapped;
 
 std::string percent(double ratio);                // rounded down: 99.96 % is not 100 %
 std::string answered(const check::Tally& tally);  // the share as percent; "-": nothing was counted
@@ -25,7 +22,7 @@ std::string agreement(const check::Measured& measured);
 // How many of the cut links blocked traffic: "11 of 12".
 std::string blocking_links(const check::Row& row);
 std::string_view mode_label(Mode mode);         // CP, AP
-std::string mode_label(const check::Row& row);  // CP, AP, or the store; not escaped
+std::string mode_label(const check::Row& row);  // CP, AP, or the store
 std::string node_label(NodeId node);            // "n1", "any"
 // What people call a key of chaos/load: "cart:7" is "cart 7".
 std::string thing(std::string_view key);
@@ -42,9 +39,5 @@ std::string_view shortened(std::string_view text, std::size_t bytes_max);
 // Replaces what must reach no terminal and no page: control characters, marks that reverse the
 // direction of the text, and bytes that are not UTF-8. Shows at most `bytes_max` bytes.
 std::string printable(std::string_view text, std::size_t bytes_max = 400);
-// The same for HTML, XML and quoted attributes, escaped.
-std::string escaped(std::string_view text, std::size_t bytes_max = 400);
-// The same for a text of several lines.
-std::string escaped_lines(std::string_view text, std::size_t bytes_max);
 
 }  // namespace rift::chaos::report

@@ -5,6 +5,7 @@
 
 #include "chaos/lab/cart_story_json.h"
 #include "chaos/report/cart_pages.h"
+#include "chaos/report/html_parts.h"
 #include "chaos/run/sim_system.h"
 
 namespace rift::chaos::lab::cart_story_test {
@@ -68,7 +69,7 @@ TEST(CartStory, ShowsTheStaleCartOfACpStoreThatReadsAtOne) {
   EXPECT_EQ(cp.reply, CartReply::stale);
   EXPECT_EQ(cp.reply_words, "bread (tea is missing)");
   EXPECT_EQ(report::cart_tallies(story)[0].gave_up, "consistency and availability");
-  for (const std::string& text : {report::cart_story_text(story), report::cart_story_html(story)})
+  for (const std::string& text : {report::cart_story_text(story), report::cart_story_html(story).str()})
     EXPECT_THAT(text, Not(HasSubstr("stays Consistent")));
 }
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "chaos/report/words.h"
 #include "example_story.h"
+#include "table/html.h"
 
 namespace rift::chaos::report {
 namespace {
@@ -154,9 +155,10 @@ TEST(Words, RoundsAvailabilityDown) {
 
 TEST(Words, ALongTextIsCutBetweenTwoCharacters) {
   const std::string word = "\xD0\xB4\xD0\xB0\xE2\x82\xAC";  // two letters of 2 bytes, a sign of 3
-  EXPECT_EQ(escaped(word, 7), word);
-  for (const std::size_t most : {4U, 5U, 6U}) EXPECT_EQ(escaped(word, most), "\xD0\xB4\xD0\xB0\xE2\x80\xA6") << most;
-  EXPECT_EQ(escaped(word, 3), "\xD0\xB4\xE2\x80\xA6");
+  EXPECT_EQ(table::excerpt(word, 7).str(), word);
+  for (const std::size_t most : {4U, 5U, 6U})
+    EXPECT_EQ(table::excerpt(word, most).str(), "\xD0\xB4\xD0\xB0\xE2\x80\xA6") << most;
+  EXPECT_EQ(table::excerpt(word, 3).str(), "\xD0\xB4\xE2\x80\xA6");
 }
 
 TEST(Comics, KeepLongValuesApart) {

@@ -9,6 +9,7 @@
 
 #include "chaos/report/comparison.h"
 #include "chaos/report/fault_words.h"
+#include "chaos/report/html_parts.h"
 #include "example_story.h"
 #include "tests/json_schema.h"
 #include "tests/places.h"
@@ -47,20 +48,20 @@ TEST(RegionTable, ShowsRoundTripsAndEachLevel) {
       HasSubstr(
           "carts: reads at LOCAL_MAJORITY\n  asia            3.0 ms    221 ms    75.0 %    50.0 %    5         -\n"));
   EXPECT_THAT(text, Not(HasSubstr("all regions")));
-  EXPECT_THAT(regions_html(story), HasSubstr("the first 4.7 s"));
+  EXPECT_THAT(regions_html(story).str(), HasSubstr("the first 4.7 s"));
   ++story.results.rows[0].regions.back().attempts;
   EXPECT_THAT(region_table(story), HasSubstr("all regions")) << "a client without a region";
   story.results.rows[0].store = "etcd";
   EXPECT_THAT(region_table(story), HasSubstr("carts: reads\n"));
   story.geography = {};
-  EXPECT_EQ(region_table(story) + regions_html(story), "");
+  EXPECT_EQ(region_table(story) + regions_html(story).str(), "");
 }
 
 TEST(RegionTable, TakesAnyNamesAndManyRegions) {
   Story story = story_with_region("<b>\x1b[2J");
   for (std::uint32_t i = 10; i < 20; ++i)
     story.geography.regions.push_back({"ap-southeast-" + std::to_string(i), {NodeId(i)}});
-  EXPECT_THAT(regions_html(story), Not(HasSubstr("<b>")));
+  EXPECT_THAT(regions_html(story).str(), Not(HasSubstr("<b>")));
   EXPECT_THAT(region_table(story), Not(HasSubstr("\x1b")));
   std::istringstream lines(region_table(story));
   for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 78U) << line;

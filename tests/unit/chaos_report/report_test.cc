@@ -395,6 +395,22 @@ TEST(Html, BeginsWithTheTheoremAndADoubtAndEndsWithTheSettings) {
   EXPECT_THAT(html(story), Not(HasSubstr("CAP theorem")));
 }
 
+TEST(Html, ShowsEachOutsideTextEscapedOnce) {
+  Story story = example_story();
+  story.results.subject = {.store = "<store>&", .settings = "<settings>&"};
+  for (check::Row& row : story.results.rows) row.store = "<store>&", row.keyspace = "<level>&";
+  story.costs.back().elements.at(0).key = "<key>&";
+  story.lanes.push_back({.service = "", .name = "<lane>&", .logs = {"<log>&"}});
+  story.control = std::make_shared<Story>(story);
+  for (const std::string& page : {html(story), comparison_html(std::span(&story, 1))}) {
+    for (const std::string name : {"store", "settings", "level", "key", "lane", "log"}) {
+      EXPECT_THAT(page, HasSubstr("&lt;" + name + "&gt;&amp;"));
+      EXPECT_THAT(page, Not(HasSubstr('<' + name + '>')));
+    }
+    EXPECT_THAT(page, Not(HasSubstr("&amp;lt;")));
+  }
+}
+
 TEST(Comparison, TreatsARecipeAsText) {
   std::vector<Story> stories{example_story(), hostile_story(10'000), broken_off_story()};
   for (check::Row& row : stories[1].results.rows)

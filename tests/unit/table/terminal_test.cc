@@ -53,6 +53,16 @@ TEST(TerminalTable, AColourTakesNoRoom) {
   EXPECT_EQ(terminal_row({.columns = {{.width = 3}, {}}}, {verdict, "x"}), "\x1b[32mok  \x1b[0mx\n");
 }
 
+TEST(TerminalTable, AWideTableSplitsIntoPartsThatRepeatTheFirstColumn) {
+  Table table = titled("", {"to", "a", "b", "c"});
+  table.inset = 1;
+  table.add({"eu", 1, 2, 12345});
+  const std::vector<Table> parts = split(table, 2);
+  ASSERT_EQ(parts.size(), 2U);
+  EXPECT_EQ(terminal(on_grid(parts[0], {.first = 5, .others = 4})), "to   a   b\n-------------\n eu  1   2\n");
+  EXPECT_EQ(terminal(on_grid(parts[1], {.first = 5, .others = 4})), "to   c\n---------\n eu  12…\n");
+}
+
 TEST(Width, CountsTwoColumnsForAWideCharacter) {
   EXPECT_EQ(width_of("é茶"), 3U);
   EXPECT_EQ(fitted("茶茶茶", 5), "茶…  ");
