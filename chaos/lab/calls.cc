@@ -4,12 +4,12 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/experiment/file.h"
 #include "chaos/fault/kind.h"
 #include "chaos/lab/cart_story_json.h"
 #include "chaos/lab/course/score.h"
-#include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -141,7 +141,7 @@ std::string done_json(const Commands& commands, const std::string& told) {
 // The supervisor may have carried out a request whose answer did not come.
 std::string failure_json(const Error& error) {
   const bool is_unknown = outcome_of(error.code) == Outcome::unknown;
-  return body_of({{"failed", (is_unknown ? "Unknown: " : "Not done: ") + report::printable(error.detail)}});
+  return body_of({{"failed", (is_unknown ? "Unknown: " : "Not done: ") + printable(error.detail)}});
 }
 
 }  // namespace rift::chaos::lab

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/words.h"
 
@@ -57,18 +58,18 @@ std::string quoted_values(const Response& read) {
       values.push_back(grouped(read.collection->values.size() - values_shown_max) + " more");
       break;
     }
-    values.push_back("“" + report::printable(value.view()) + "”");
+    values.push_back("“" + printable(value.view()) + "”");
   }
   return report::listed(values);
 }
 
 std::string response_in_words(const load::SingleRequest& request, const Response& response) {
   if (response.outcome != Outcome::done)
-    return (response.outcome == Outcome::unknown ? "Unknown: " : "Not done: ") + report::printable(response.why);
+    return (response.outcome == Outcome::unknown ? "Unknown: " : "Not done: ") + printable(response.why);
   if (request.is_transfer() && response.results && response.results->items.size() == 2)
     return fmt::format("Done: {} has {}, and {} has {}.", request.key,
-                       report::printable(response.results->items[0].value.view()), request.to,
-                       report::printable(response.results->items[1].value.view()));
+                       printable(response.results->items[0].value.view()), request.to,
+                       printable(response.results->items[1].value.view()));
   if (request.value) return "Done: acknowledged by " + report::listed(response.receipt.acknowledged_by) + ".";
   return fmt::format("{} returned: {}", to_string(request.node),
                      response.found ? quoted_values(response) : "there is no such key.");
@@ -100,8 +101,7 @@ std::string replicas_json(const Scene& scene, NodeId node, const ReadRows& read_
     for (const auto& [index, term, words] : rows.log)
       log.push_back({{"index", index.value()}, {"term", term.value()}, {"words", words}});
     json hints = json::array();
-    for (const auto& [owner, key] : rows.hints)
-      hints.push_back({{"owner", to_string(owner)}, {"key", report::printable(key)}});
+    for (const auto& [owner, key] : rows.hints) hints.push_back({{"owner", to_string(owner)}, {"key", printable(key)}});
     replicas.push_back({{"keyspace", title},
                         {"mode", to_string(replica->mode)},
                         {"intents", counter(*replica, "intents")},

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "chaos/lab/scene.h"
-#include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -60,7 +60,7 @@ void Transfer::note_response(const Response& response) {
   for (const Trace::Step& step : response.trace->steps)
     trace.push_back(fmt::format("{:.1f} ms: {}{}", to_milliseconds(step.at),
                                 step.what.starts_with(keyspace + "/") ? "" : to_string(step.node) + " ",
-                                report::printable(step.what)));
+                                printable(step.what)));
 }
 
 AccountState state_of(const Transfer::Account& account, const Scene& scene) {

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "chaos/check/elements.h"
 #include "chaos/lab/quorums.h"
 #include "chaos/report/words.h"
@@ -113,7 +114,7 @@ Why explain(const Ended& ended, const Circumstances& around) {
           .owners = quorums.size() == 1 ? quorums.front().owners : around.owners,
           .answering =
               is_served ? ended.response.receipt.acknowledged_by : around.situation.reached_by(op.node, around.owners),
-          .reason = report::printable(ended.response.why),
+          .reason = printable(ended.response.why),
           .keyspace = op.keyspace.str(),
           .key = op.key.str()};
   std::sort(why.owners.begin(), why.owners.end());

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/words.h"

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/application.h"
 #include "chaos/report/conditions.h"

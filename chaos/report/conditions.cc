@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/words.h"
 

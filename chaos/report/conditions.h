@@ -1,5 +1,5 @@
-// What a run has tested, and under which conditions. All sentences are printable (words.h), and
-// empty if there is nothing to tell. Internal to chaos/report.
+// What a run has tested, and under which conditions. All sentences are printable, and empty
+// if there is nothing to tell. Internal to chaos/report.
 #pragma once
 
 #include <string>

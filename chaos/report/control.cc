@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/figures.h"
 #include "chaos/report/html_parts.h"

@@ -8,6 +8,7 @@
 
 #include "base/difference.h"
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "chaos/check/elements.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/leadership.h"

@@ -5,9 +5,9 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "base/printable.h"
 #include "chaos/report/curves_spread.h"
 #include "chaos/report/layout.h"
-#include "chaos/report/words.h"
 
 namespace rift::chaos::report {
 namespace {

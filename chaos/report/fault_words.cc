@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/fault/kind.h"
 #include "chaos/report/words.h"

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/layout.h"
 #include "chaos/report/words.h"

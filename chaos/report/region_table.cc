@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/html_parts.h"
 #include "chaos/report/latency_table.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/printable.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/words.h"
 

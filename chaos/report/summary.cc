@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/anomalies.h"
 #include "chaos/report/fault_words.h"

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/fault_words.h"
 #include "chaos/report/svg.h"

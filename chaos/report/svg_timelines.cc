@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/leadership.h"

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "chaos/report/anomalies.h"
 #include "chaos/report/application.h"
 #include "chaos/report/conditions.h"

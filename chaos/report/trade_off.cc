@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/conditions.h"
 #include "chaos/report/layout.h"

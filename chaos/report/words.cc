@@ -6,39 +6,10 @@
 #include <fmt/core.h>
 
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "base/text.h"
-#include "base/utf8.h"
 
 namespace rift::chaos::report {
-namespace {
-
-constexpr std::string_view ellipsis = "\xE2\x80\xA6";
-
-// Control characters (U+0000 to U+001F, U+007F to U+009F), and the marks that change the direction
-// of the text behind them (U+202A to U+202E, U+2066 to U+2069), and U+FFFE and U+FFFF, which XML
-// forbids. `symbol` is one UTF-8 character.
-bool is_hidden(std::string_view symbol) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(symbol[i]); };
-  if (symbol.size() == 1) return byte(0) < 0x20 || byte(0) == 0x7F;
-  if (symbol.size() == 2) return byte(0) == 0xC2 && byte(1) < 0xA0;
-  if (symbol == "\xEF\xBF\xBE" || symbol == "\xEF\xBF\xBF") return true;
-  if (symbol.size() != 3 || byte(0) != 0xE2) return false;
-  return (byte(1) == 0x80 && byte(2) >= 0xAA && byte(2) <= 0xAE) ||
-         (byte(1) == 0x81 && byte(2) >= 0xA6 && byte(2) <= 0xA9);
-}
-
-// Passes each character to `add`, and `replacement` for each that must not be shown.
-template <class Add>
-void each_symbol(std::string_view text, std::string_view replacement, Add add) {
-  while (!text.empty()) {
-    const std::size_t length = utf8_length(text);
-    const std::string_view symbol = text.substr(0, std::max<std::size_t>(length, 1));
-    add(length == 0 || is_hidden(symbol) ? replacement : symbol);
-    text.remove_prefix(symbol.size());
-  }
-}
-
-}  // namespace
 
 std::string percent(double ratio) {
   const double tenths = std::floor(ratio * 1000 + 1e-9);
@@ -113,20 +84,6 @@ std::string on_one_line(std::string text) {
   std::ranges::replace(text, '\n', ' ');
   text.erase(text.find_last_not_of(' ') + 1);
   return text;
-}
-
-std::string_view shortened(std::string_view text, std::size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  std::size_t end = bytes_max;
-  // Go back to the first byte of the character that would be cut.
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
-  return text.substr(0, end);
-}
-
-std::string printable(std::string_view text, std::size_t bytes_max) {
-  std::string out;
-  each_symbol(shortened(text, bytes_max), "?", [&](std::string_view symbol) { out += symbol; });
-  return text.size() > bytes_max ? out.append(ellipsis) : out;
 }
 
 }  // namespace rift::chaos::report

@@ -1,4 +1,4 @@
-// Formats numbers and untrusted strings for the reports of this room. Internal to chaos/report.
+// Formats numbers, times and names for the reports. Internal to chaos/report.
 #pragma once
 
 #include <cstdint>
@@ -32,12 +32,5 @@ std::string capitalized(std::string text);
 // Replaces line breaks by spaces.
 std::string on_one_line(std::string text);
 constexpr std::size_t settings_bytes_max = 2000;  // of a store
-
-// At most the first `bytes_max` bytes. Never ends inside a UTF-8 character.
-std::string_view shortened(std::string_view text, std::size_t bytes_max);
-
-// Replaces what must reach no terminal and no page: control characters, marks that reverse the
-// direction of the text, and bytes that are not UTF-8. Shows at most `bytes_max` bytes.
-std::string printable(std::string_view text, std::size_t bytes_max = 400);
 
 }  // namespace rift::chaos::report

@@ -15,7 +15,7 @@
 
 #include <fmt/core.h>
 
-#include "chaos/report/words.h"
+#include "base/printable.h"
 #include "cluster/descriptor.h"
 #include "cluster/io_error.h"
 
@@ -121,7 +121,7 @@ Result<check::FaultProof> damage_file(const DamageTarget& target, Rng& rng) {
   const std::filesystem::path node = std::filesystem::path(target.dir).filename();
   off_t scanned = 0;
   for (const FoundFile& found : TRY(find_files(target))) {
-    const std::string name = report::printable((node / found.path).string());
+    const std::string name = printable((node / found.path).string());
     const cluster::Descriptor file = open_below(target.dir, found.path, O_RDWR);
     struct stat facts {};
     if (file.get() < 0 || ::fstat(file.get(), &facts) != 0 || !is_own_file(facts)) continue;
@@ -131,7 +131,7 @@ Result<check::FaultProof> damage_file(const DamageTarget& target, Rng& rng) {
     const std::optional<off_t> drawn = TRY(last_data_before(file.get(), draw_offset(rng, *last + 1) + 1, scanned));
     return flip_bit(file.get(), name, drawn.value_or(*last), rng);
   }
-  const std::string matching = target.pattern.empty() ? "" : " that match " + report::printable(target.pattern);
+  const std::string matching = target.pattern.empty() ? "" : " that match " + printable(target.pattern);
   return check::FaultProof{.what = fmt::format("writable files with data in {}{}", node.string(), matching)};
 }
 

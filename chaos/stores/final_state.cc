@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/printable.h"
 #include "base/text.h"
-#include "chaos/report/words.h"
 #include "chaos/stores/probe.h"
 
 namespace rift::chaos::stores {
@@ -38,8 +38,8 @@ Lack find_lack(std::span<const history::Operation> operations, const std::string
   for (const history::Operation& op : operations) {
     if (lack.examples.size() == named_writes_max || !std::ranges::binary_search(lost, op.index)) continue;
     lack.examples.push_back(
-        fmt::format("'{}' in {} at {:.1f} s", report::printable(op.value ? op.value->view() : "", named_bytes_max),
-                    report::printable(op.key.view(), named_bytes_max), to_seconds(op.complete.time_since_epoch())));
+        fmt::format("'{}' in {} at {:.1f} s", printable(op.value ? op.value->view() : "", named_bytes_max),
+                    printable(op.key.view(), named_bytes_max), to_seconds(op.complete.time_since_epoch())));
   }
   return lack;
 }
@@ -81,7 +81,7 @@ std::string why_dumps_differ(const Dumps& dumps) {
     const auto [ours, theirs] = std::ranges::mismatch(expected.dump, reply.dump);
     const bool is_ours = theirs == reply.dump.end() || (ours != expected.dump.end() && ours->first < theirs->first);
     return fmt::format("its replicas differed ({} and {}, for example in the key {})", to_string(first),
-                       to_string(node), report::printable(is_ours ? ours->first : theirs->first, named_bytes_max));
+                       to_string(node), printable(is_ours ? ours->first : theirs->first, named_bytes_max));
   }
   return {};
 }

@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "chaos/report/words.h"
+#include "base/printable.h"
 #include "cluster/io_error.h"
 
 namespace rift::chaos::stores {
@@ -58,11 +58,10 @@ Result<std::string> installed_version(const Recipe& recipe, Shell& shell) {
   if (version) return version;
   if (version.error().code == Code::timeout)
     return rift::fail(Code::timeout, "the recipe's 'version' command did not finish");
-  return rift::fail(
-      Code::unsupported,
-      fmt::format("{} is not installed ({}){}{}{}", report::printable(recipe.title), version.error().detail,
-                  recipe.install.empty() ? "" : "; ", report::printable(recipe.install),
-                  recipe.dir.empty() ? ", or set RIFT_STORES to a directory that has it" : ""));
+  return rift::fail(Code::unsupported,
+                    fmt::format("{} is not installed ({}){}{}{}", printable(recipe.title), version.error().detail,
+                                recipe.install.empty() ? "" : "; ", printable(recipe.install),
+                                recipe.dir.empty() ? ", or set RIFT_STORES to a directory that has it" : ""));
 }
 
 Result<std::string> install_store(const Recipe& recipe, Shell& shell,
@@ -78,7 +77,7 @@ Result<std::string> install_store(const Recipe& recipe, Shell& shell,
   std::string last = "the installer has failed";
   while (const auto line = lines.next(installer_silence_max)) {
     if (line->empty()) continue;
-    last = report::printable(*line, line->size());
+    last = printable(*line, line->size());
     tell(last);
   }
   installer.wait(installer_exit_limit);

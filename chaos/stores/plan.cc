@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/experiment/explain.h"
 #include "chaos/experiment/file.h"
-#include "chaos/report/words.h"
 #include "chaos/stores/recipe_commands.h"
 #include "chaos/stores/recipe_system.h"
 #include "chaos/stores/variants.h"
@@ -187,9 +187,8 @@ Result<void> check_settings(const experiment::Settings& settings, const std::vec
   }
   for (const auto& [name, values] : settings) {
     if (known.contains(name)) continue;
-    return rift::fail(Code::invalid,
-                      fmt::format("there is no parameter '{}'; the chosen stores have {}{}", report::printable(name),
-                                  fmt::join(known, ", "), known.empty() ? "none" : ""));
+    return rift::fail(Code::invalid, fmt::format("there is no parameter '{}'; the chosen stores have {}{}",
+                                                 printable(name), fmt::join(known, ", "), known.empty() ? "none" : ""));
   }
   return {};
 }
@@ -221,12 +220,11 @@ Result<std::vector<Plan>> make_plans(const Experiment& experiment) {
 std::string explain(const Plan& plan) {
   if (!plan.recipe) return experiment::explain(plan.experiment);
   std::string text =
-      fmt::format("{}\nstore      {}\n", experiment::explain(plan.experiment), report::printable(plan.recipe->title));
+      fmt::format("{}\nstore      {}\n", experiment::explain(plan.experiment), printable(plan.recipe->title));
   for (const auto& [name, value] : plan.recipe->parameters) text += fmt::format("parameter  {}={}\n", name, value);
   for (const StoreLevel& level : plan.recipe->levels) {
-    text +=
-        fmt::format("level      {}: {}\n           promises: {}{}\n", level.name, report::printable(level.description),
-                    fmt::join(level.promises, ", "), level.promises.empty() ? "none" : "");
+    text += fmt::format("level      {}: {}\n           promises: {}{}\n", level.name, printable(level.description),
+                        fmt::join(level.promises, ", "), level.promises.empty() ? "none" : "");
     if (level.isolation && std::ranges::any_of(plan.experiment.loads, needs_isolation))
       text += fmt::format("           isolation: {}\n", to_string(*level.isolation));
   }
@@ -237,7 +235,7 @@ std::string explain(const Plan& plan) {
     text += "losses     the clients also write keys that nothing overwrites, so that a loss shows\n";
   for (const experiment::Step& step : plan.experiment.steps) {
     if (const std::string why = why_not_on_stores(step); !why.empty())
-      text += fmt::format("skipped    {}: {}\n", report::printable(step.text), why);
+      text += fmt::format("skipped    {}: {}\n", printable(step.text), why);
   }
   return text;
 }

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "chaos/report/words.h"
+#include "base/printable.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -160,7 +160,7 @@ Result<Reply> parse_reply(std::string_view line, const std::function<std::string
   const json& type = message["type"];
   if (type != "ok" && type != "fail" && type != "info")
     return rift::fail(Code::invalid, R"("type" must be "ok", "fail" or "info")");
-  const std::string error = message["error"].is_string() ? report::printable(message["error"].get<std::string>()) : "";
+  const std::string error = message["error"].is_string() ? printable(message["error"].get<std::string>()) : "";
   if (type != "ok") reply.response = refuse({}, type == "fail" ? code_of_failure(error) : Code::timeout, error);
   TRY(read_value(function_of(reply.id), message["value"], reply));
   if (const json& token = message["token"]; function_of(reply.id) == "lock" && !token.is_null()) {

@@ -10,9 +10,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/fault/fault.h"
-#include "chaos/report/words.h"
 #include "chaos/stores/installation.h"
 #include "chaos/stores/variants.h"
 #include "cluster/io_error.h"
@@ -48,7 +48,7 @@ std::string last_line_of(const std::string& path) {
   std::string text(quoted_bytes_max, '\n');
   file.read(text.data(), quoted_bytes_max);
   text.erase(text.find_last_not_of("\r\n ") + 1);
-  return text.empty() ? "no output" : report::printable(text.substr(text.rfind('\n') + 1));
+  return text.empty() ? "no output" : printable(text.substr(text.rfind('\n') + 1));
 }
 
 // The directory on the way to `path` that other users cannot enter; empty if there is none.
@@ -94,7 +94,7 @@ Shell::~Shell() {
 
 Result<void> Shell::use_account(const Recipe& recipe) {
   if (recipe.user.empty() || ::geteuid() != 0) return {};
-  const std::string user = report::printable(recipe.user);
+  const std::string user = printable(recipe.user);
   const passwd* entry = ::getpwnam(recipe.user.c_str());
   if (entry == nullptr) return rift::fail(Code::invalid, fmt::format("the recipe's user '{}' does not exist", user));
   account_ = {.user = entry->pw_uid, .group = entry->pw_gid};
@@ -163,7 +163,7 @@ Result<std::string> Shell::first_line(const std::string& command) {
   if (status->shell_code() != 0) return rift::fail(Code::io, why);
   std::string line(quoted_bytes_max, '\n');
   ::recv(output.get(), line.data(), line.size(), MSG_DONTWAIT);
-  return report::printable(trimmed(line.substr(0, line.find('\n'))));
+  return printable(trimmed(line.substr(0, line.find('\n'))));
 }
 
 void Shell::signal(Owner owner, int number) {

@@ -8,7 +8,7 @@
 #include <fmt/core.h>
 
 #include "base/limits.h"
-#include "chaos/report/words.h"
+#include "base/printable.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -83,8 +83,7 @@ Result<void> StoreClients::receive(Pipe& pipe) {
     const std::string line = std::exchange(pipe.input, {});
     auto reply = parse_reply(line, function_of);
     if (!reply)
-      return rift::fail(Code::invalid,
-                        fmt::format("an invalid reply ({}): {}", reply.error().detail, report::printable(line)));
+      return rift::fail(Code::invalid, fmt::format("an invalid reply ({}): {}", reply.error().detail, printable(line)));
     if (auto open = pipe.open.extract(reply->id)) open.mapped().then(std::move(*reply));
   }
   return {};

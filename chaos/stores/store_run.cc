@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "chaos/report/words.h"
+#include "base/printable.h"
 #include "chaos/stores/installation.h"
 #include "chaos/stores/network_choice.h"
 #include "chaos/stores/recipe_system.h"
@@ -95,7 +95,7 @@ Result<experiment::Outcome> run_on_store(const StoreRun& run, const experiment::
                          version.error().detail);
   TRY(run.shell.check_not_stopped());
   outcome.results.seed = options.seed;
-  outcome.results.subject = {.store = report::printable(recipe.title),
+  outcome.results.subject = {.store = printable(recipe.title),
                              .variant = recipe.variant,
                              .version = version.value_or(""),
                              .failure_timeout = recipe.failure_timeout,
@@ -103,7 +103,7 @@ Result<experiment::Outcome> run_on_store(const StoreRun& run, const experiment::
   for (check::Row& row : outcome.results.rows) {
     const auto i =
         static_cast<std::size_t>(run.plan.experiment.find(row.keyspace) - run.plan.experiment.keyspaces.data());
-    row.store = report::printable(recipe.title);
+    row.store = printable(recipe.title);
     row.store_version = version.value_or("");
     row.store_settings = recipe.settings;
     row.level_description = recipe.levels[i].description;

@@ -4,9 +4,9 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "base/units.h"
 #include "chaos/live/placeholders.h"
-#include "chaos/report/words.h"
 
 namespace rift::chaos::stores {
 namespace {
@@ -18,7 +18,7 @@ bool is_duration(const std::string& text) { return !is_whole_number(text) && par
 Result<void> check_value(const std::string& name, const std::string& value, const std::string& usual) {
   const auto refuse = [&](std::string_view form) {
     return rift::fail(Code::invalid, fmt::format("'{}' is not a valid value for {}; use {}, such as {}",
-                                                 report::printable(value), name, form, usual));
+                                                 printable(value), name, form, usual));
   };
   if (!is_parameter_value(value)) return refuse(parameter_value_form);
   if (is_duration(usual) && !is_duration(value)) return refuse("a duration");

@@ -13,7 +13,7 @@ set(in_src api/raw_messages server/config server/config_keys server/http_request
            cli/import_export/json_pair cli/import_export/pair_file cli/import_export/pair_table cli/import_export/table_edges
            cli/import_export/redis_file)
 set(in_chaos lab/body lab/sim/scenario lab_host/gate live/network_names live/packet record/redis_dialogue
-             record/redis_operations record/reply_reader report/words stores/protocol stores/recipe)
+             record/redis_operations record/reply_reader stores/protocol stores/recipe)
 foreach(folder src chaos)
   list(TRANSFORM in_${folder} REPLACE ".+" "${CMAKE_SOURCE_DIR}/${folder}/\\0.cc")
   rift_join(in_${folder} fuzzed_${folder})

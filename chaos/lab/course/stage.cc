@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/printable.h"
 #include "chaos/check/elements.h"
-#include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -20,7 +20,7 @@ Stage::Values drawn_values(const Response& read, const Stage::Key& key) {
   for (const Bytes& value : read.collection ? read.collection->values : std::vector{read.value}) {
     const std::string text =
         key.is_cart ? fmt::format("{}", fmt::join(check::elements_of(value.view()), ", ")) : value.to_string();
-    values.push_back(report::printable(text, drawn_letters_max));
+    values.push_back(printable(text, drawn_letters_max));
   }
   // Replicas with the same siblings must look the same.
   std::ranges::sort(values);

@@ -4,15 +4,15 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "base/text.h"
-#include "chaos/report/words.h"
 #include "kv/latencies.h"
 #include "wire/two_phase.h"
 
 namespace rift::chaos::lab {
 namespace {
 
-std::string key_words(ByteView key) { return report::printable(key, 40); }
+std::string key_words(ByteView key) { return printable(key, 40); }
 
 std::string_view verb_words(Verb verb) { return verb == Verb::cas ? "conditional put" : name_of(verb); }
 
@@ -230,8 +230,7 @@ Gist gist_of_reply(const Request& request, const Response& reply, const std::str
   };
   if (reply.code == Code::not_leader) return say("redirect", "has another leader");
   const auto content = wire::decode_txn_reply(reply.value);
-  if (reply.code != Code::ok || !content)
-    return say("failed", "could not complete the step: " + report::printable(reply.why));
+  if (reply.code != Code::ok || !content) return say("failed", "could not complete the step: " + printable(reply.why));
   const wire::TxnPhase phase = txn_message_in(request.value).phase;
   if (phase == wire::TxnPhase::prepare) return say("prepared", "has locked its keys. This is its vote");
   if (phase == wire::TxnPhase::finish) return say("finished", "has unlocked its keys");

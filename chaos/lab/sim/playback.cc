@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "chaos/report/words.h"
+#include "base/printable.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -36,7 +36,7 @@ void Playback::run_until(Time time) {
     }
     const Scenario::Action& action = actions[done_++];
     if (const auto acted = simulation_->act(action.call, action.body); !acted)
-      warning_ = fmt::format("The action “{}” failed: {}.", in_words(action), report::printable(acted.error().detail));
+      warning_ = fmt::format("The action “{}” failed: {}.", in_words(action), printable(acted.error().detail));
   }
   played_ = std::max(played_, now());
   if (is_over()) target_ = now();

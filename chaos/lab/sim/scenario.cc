@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "chaos/lab/regions.h"
-#include "chaos/report/words.h"
 
 namespace rift::chaos::lab {
 namespace {
@@ -72,7 +72,7 @@ std::string to_json(const Link& link) {
 
 std::string in_words(const Scenario::Action& action) {
   const Body& body = action.body;
-  const auto field = [&](const char* name) { return report::printable(body.text(name).value_or(""), 60); };
+  const auto field = [&](const char* name) { return printable(body.text(name).value_or(""), 60); };
   if (action.call == "strike") return fmt::format("{} {}", field("action"), field("where"));
   if (action.call == "heal") return "heal";
   if (action.call == "split-vote") return "split the vote";

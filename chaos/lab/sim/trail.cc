@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "chaos/report/words.h"
 #include "wire/records.h"
@@ -22,7 +23,7 @@ Trail::Trail(const topology::Keyspace& keyspace, load::SingleRequest request, Ti
   const std::string deed =
       request_.is_transfer()
           ? fmt::format("coordinate a transfer of {} from {} to {}", request_.amount, request_.key, request_.to)
-          : fmt::format("set {} to “{}”", request_.key, report::printable(*request_.value));
+          : fmt::format("set {} to “{}”", request_.key, printable(*request_.value));
   tell({NodeId(), request_.node},
        {.kind = "request",
         .label = request_.is_transfer() ? "transfer" : "put",
