@@ -60,7 +60,7 @@ void RiftSystem::observe(const Statuses& statuses) {
     for (const ReplicaStatus& replica : status.replicas) {
       if (replica.mode == Mode::ap) seen.counts.hints += replica.hints;
       if (replica.mode == Mode::ap) seen.counts.pending += replica.pending;
-      seen.counts.snapshots += counter(replica, "snapshots_installed");
+      seen.counts.snapshots += replica[Counter::snapshots_installed];
     }
   }
   for (auto& [name, group] : groups_) {

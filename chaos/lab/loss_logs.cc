@@ -8,7 +8,7 @@ bool LossLogs::catch_up(const Scene& scene) {
   bool is_complete = true;
   for (const auto& [node, status] : scene.statuses) {
     Progress wanted{0, scene.healed};
-    for (const ReplicaStatus& replica : status.replicas) wanted.first += counter(replica, "concurrent_losses");
+    for (const ReplicaStatus& replica : status.replicas) wanted.first += replica[Counter::concurrent_losses];
     for (const topology::KeyspaceSpec& keyspace : scene.keyspaces) {
       if (keyspace.mode == Mode::cp) continue;
       Log& log = logs_[{keyspace.name, node}];

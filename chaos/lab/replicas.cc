@@ -104,7 +104,7 @@ std::string replicas_json(const Scene& scene, NodeId node, const ReadRows& read_
     for (const auto& [owner, key] : rows.hints) hints.push_back({{"owner", to_string(owner)}, {"key", printable(key)}});
     replicas.push_back({{"keyspace", title},
                         {"mode", to_string(replica->mode)},
-                        {"intents", counter(*replica, "intents")},
+                        {"intents", replica->counters[Counter::intents]},
                         {"role", to_string(replica->role)},
                         {"term", replica->term.value()},
                         {"commit", replica->commit.value()},

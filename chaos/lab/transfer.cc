@@ -72,7 +72,7 @@ AccountState state_of(const Transfer::Account& account, const Scene& scene) {
     state.has_quorum = state.has_quorum || reaches_quorum;
     const ReplicaStatus* replica = scene.replica_of(account.partition, node);
     if (replica == nullptr) continue;
-    if (counter(*replica, "intents") > 0) state.locked.push_back(node);
+    if (replica->counters[Counter::intents] > 0) state.locked.push_back(node);
     if (!reaches_quorum || replica->role != ReplicaRole::leader || replica->term < newest) continue;
     state.leader = node;
     newest = replica->term;

@@ -47,8 +47,8 @@ std::set<std::string> purged_keys(sim::Cluster& cluster, const std::string& keys
   bool has_purged = false;
   std::set<std::pair<NodeId, std::string>> held;
   for (const NodeId node : cluster.ids()) {
-    for (ReplicaStatus& replica : cluster.status(node).replicas)
-      has_purged |= replica.name.starts_with(keyspace + "/") && replica.counters["horizon_ms"] > 0;
+    for (const ReplicaStatus& replica : cluster.status(node).replicas)
+      has_purged |= replica.name.starts_with(keyspace + "/") && replica[Counter::horizon_ms] > 0;
     for (const InspectedKey& key : cluster.inspect(node, keyspace).value_or(std::vector<InspectedKey>()))
       held.emplace(node, key.key);
   }

@@ -26,20 +26,20 @@ std::vector<NodeId> nodes_where(const Group& group, bool (*test)(const ReplicaSt
 bool casts_no_vote(const ReplicaStatus& replica) { return is_damaged(replica.role) && !knows_its_log(replica.role); }
 
 bool has_given_up(const ReplicaStatus& replica) {
-  return casts_no_vote(replica) || (replica.role == ReplicaRole::quarantined && counter(replica, "checking") == 0);
+  return casts_no_vote(replica) || (replica.role == ReplicaRole::quarantined && replica[Counter::checking] == 0);
 }
 
 // The replica has resynced, and no other owner has closed the gap.
 bool has_open_gap(const ReplicaStatus& replica) {
-  return replica.role == ReplicaRole::owner && counter(replica, "gaps") > 0;
+  return replica.role == ReplicaRole::owner && replica[Counter::gaps] > 0;
 }
 
 // Orders replicas as an election would, except that a diverged state comes last.
 auto damage_rank(const ReplicaStatus& replica) {
-  const bool has_diverged = replica.role == ReplicaRole::quarantined && counter(replica, "unreadable") == 0;
-  return std::tuple(counter(replica, "refounded"), !has_diverged,
-                    std::max(counter(replica, "last_term"), counter(replica, "kept_term")),
-                    std::max(replica.last.value(), counter(replica, "kept_index")), !has_given_up(replica));
+  const bool has_diverged = replica.role == ReplicaRole::quarantined && replica[Counter::unreadable] == 0;
+  return std::tuple(replica[Counter::refounded], !has_diverged,
+                    std::max(replica[Counter::last_term], replica[Counter::kept_term]),
+                    std::max(replica.last.value(), replica[Counter::kept_index]), !has_given_up(replica));
 }
 
 // No leader can send a snapshot: too few replicas vote, or none has a state.
@@ -89,8 +89,7 @@ std::vector<Diagnosis> diagnose_damage(const Group& group) {
                     "that does not help: rift members recover --damaged",
                     nodes)));
   }
-  const auto last =
-      nodes_where(group, [](const ReplicaStatus& it) { return counter(it, "unreadable_last_copies") > 0; });
+  const auto last = nodes_where(group, [](const ReplicaStatus& it) { return it[Counter::unreadable_last_copies] > 0; });
   if (!last.empty()) {
     found.push_back(damage_finding(
         problem,
@@ -109,7 +108,7 @@ std::vector<Diagnosis> diagnose_damage(const Group& group) {
                                    "keep its other replicas running, and check the disks"));
   }
   const auto hit = nodes_where(
-      group, [](const ReplicaStatus& it) { return counter(it, "damaged_records") + counter(it, "healed") > 0; });
+      group, [](const ReplicaStatus& it) { return it[Counter::damaged_records] + it[Counter::healed] > 0; });
   if (found.empty() && !hit.empty()) {
     found.push_back(
         damage_finding(Diagnosis::Severity::warning,

@@ -123,7 +123,7 @@ void examine_sync(Examination& it, const std::string& name, const NodeStatus& st
 void examine_disks(Examination it) {
   for (const auto& [name, status] : it.nodes) {
     examine_sync(it, name, *status);
-    if (const auto found = status->counters.find("corrupt_reads"); found != status->counters.end() && found->second > 0)
+    if (status->counters[NodeCounter::corrupt_reads] > 0)
       it.report(status->identity.node, Severity::warning,
                 name + " has read a corrupt block from its disk; a compaction of that file can end the node",
                 "check that disk; if rift reclaim fails on that node, replace its data directory");
@@ -148,18 +148,18 @@ void examine_limits(Examination it) {
       it.report(status->identity.node, Severity::warning,
                 fmt::format("{} may open only {} files, which limits client connections", name, files),
                 "raise LimitNOFILE= or ulimit -n to 16384");
-    for (const auto& [counter_name, what, remedy] :
-         {std::tuple{"connections_refused", "connections for lack of file descriptors",
+    for (const auto& [counter, what, remedy] :
+         {std::tuple{NodeCounter::connections_refused, "connections for lack of file descriptors",
                      "raise LimitNOFILE=, or let your application's threads share one client"},
-          {"refused_client_connections", "connections over the per-address limit",
+          {NodeCounter::refused_client_connections, "connections over the per-address limit",
            "find that client, or raise node.client_connections"},
-          {"refused_client_rate", "requests over the per-client rate limit",
+          {NodeCounter::refused_client_rate, "requests over the per-client rate limit",
            "slow that client down, or raise node.client_rate"},
-          {"refused_overloaded", "requests due to overload", "slow the clients down, or add nodes"}}) {
-      const auto found = status->counters.find(counter_name);
-      if (found != status->counters.end() && found->second > 0)
+          {NodeCounter::refused_overloaded, "requests due to overload", "slow the clients down, or add nodes"}}) {
+      const std::uint64_t refused = status->counters[counter];
+      if (refused > 0)
         it.report(status->identity.node, Severity::warning,
-                  fmt::format("{} has refused {} {} since startup", name, found->second, what), remedy);
+                  fmt::format("{} has refused {} {} since startup", name, refused, what), remedy);
     }
   }
   it.otherwise("no node has reached a connection or request limit");
@@ -190,8 +190,7 @@ void examine_certificates(Examination it) {
                 name + " is INSECURE: anyone who can connect to it can read and delete all data",
                 "set node.tls; see docs/reference/security.md");
     // One failure may have met a renewal that was half done.
-    if (const auto failed = status->counters.find("certificate_failures");
-        failed != status->counters.end() && failed->second > 1)
+    if (status->counters[NodeCounter::certificate_failures] > 1)
       it.report(
           status->identity.node, Severity::problem,
           fmt::format("the files in node.tls of {} are invalid: the node would fail to restart{}", name,

@@ -9,7 +9,7 @@ namespace rift::admin {
 
 // Nodes have reported their protocol version since the release that added regions.
 Result<void> check_knows_regions(const NodeStatus& status) {
-  if (status.counters.contains("protocol")) return {};
+  if (status.counters.contains(NodeCounter::protocol)) return {};
   return rift::fail(Code::invalid, to_string(status.identity.node) +
                                        " runs an earlier release, which does not support regions; upgrade it first");
 }

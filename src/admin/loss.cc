@@ -27,9 +27,9 @@ using Nodes = std::vector<NodeId>;
 // count in it the writes that lost their place in the log. But it is the only mark that nodes of
 // the first release give to a copy that is quarantined.
 bool awaits_successor(const ReplicaStatus& replica, const topology::Partition& partition) {
-  if (replica.role == ReplicaRole::superseded || counter(replica, "awaits_successor") > 0) return true;
-  return replica.role == ReplicaRole::quarantined && counter(replica, "superseded") > 0 &&
-         counter(replica, "refounded") < partition.refounded;
+  if (replica.role == ReplicaRole::superseded || replica[Counter::awaits_successor] > 0) return true;
+  return replica.role == ReplicaRole::quarantined && replica[Counter::superseded] > 0 &&
+         replica[Counter::refounded] < partition.refounded;
 }
 
 // Orders replicas as an election would: the newest group first (`refounded` counts its quorum
@@ -38,8 +38,8 @@ bool awaits_successor(const ReplicaStatus& replica, const topology::Partition& p
 // cut may have made two groups with the same number. The one that still runs is the newer one.
 // Among equal logs an owner comes first, because its data need not move.
 auto rank_of(NodeId node, const ReplicaStatus& replica, const topology::Partition& partition) {
-  return std::tuple(counter(replica, "refounded"), !awaits_successor(replica, partition),
-                    replica.role != ReplicaRole::quarantined, counter(replica, "last_term"), replica.last,
+  return std::tuple(replica[Counter::refounded], !awaits_successor(replica, partition),
+                    replica.role != ReplicaRole::quarantined, replica[Counter::last_term], replica.last,
                     holds(partition.owners, node), replica.commit);
 }
 
@@ -146,7 +146,7 @@ Survivor best_of(const Group& group, const topology::Partition& partition, const
     // A replica of an older group counts only if it was kept because no node has heard of the new
     // group.
     const bool follows_the_map =
-        counter(replica, "refounded") >= partition.refounded || awaits_successor(replica, partition);
+        replica[Counter::refounded] >= partition.refounded || awaits_successor(replica, partition);
     if (!has_reported(replica) || !follows_the_map || reports.is_lost(node)) continue;
     if (best.replica == nullptr || rank_of(node, replica, partition) > rank_of(best.node, *best.replica, partition))
       best = {node, &replica};
@@ -251,7 +251,7 @@ Result<void> plan_cp(const Survey& survey, const Group& group, LossPlan& plan) {
     return {};
   }
   // An earlier recovery has started the new group, but this map does not say so yet.
-  if (counter(*best.replica, "refounded") > partition.refounded) {
+  if (best.replica->counters[Counter::refounded] > partition.refounded) {
     TRY(reports.check_everybody_heard());
     plan.loss.survivors[group.partition] = best.node;
     plan.consequences.push_back(fmt::format(

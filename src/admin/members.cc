@@ -55,13 +55,13 @@ void await_contact(Calls& calls, const topology::Catalog& map, NodeId newcomer) 
 
 // A newcomer that the members refuse would enter the map, and never connect.
 Result<void> check_can_read(Calls& calls, const topology::Catalog& map, const std::string& newcomer) {
-  StatusReply reply = TRY(calls.status(newcomer, Calls::Wait::usual));
+  const StatusReply reply = TRY(calls.status(newcomer, Calls::Wait::usual));
   if (topology::names_regions(map)) TRY(check_knows_regions(reply.status));
   // Nodes report their protocol version from 8 on, and members first demand 7 or 9.
-  const std::uint64_t spoken = std::max<std::uint64_t>(reply.status.counters["protocol"], 8);
+  const std::uint64_t spoken = std::max<std::uint64_t>(reply.status[NodeCounter::protocol], 8);
   for (const auto& [node, member] : map.members) {
     auto other = calls.status(member.client_address, Calls::Wait::brief);
-    if (other && other->status.counters["protocol_demanded"] > spoken)
+    if (other && other->status[NodeCounter::protocol_demanded] > spoken)
       return rift::fail(Code::invalid,
                         to_string(reply.status.identity.node) +
                             " runs an earlier release, which the members no longer accept; upgrade it first");

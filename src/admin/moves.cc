@@ -35,7 +35,7 @@ std::uint64_t filled_percent_of(const Group& group, const Nodes& new_owners) {
     const bool is_joining = replica != group.replicas.end() && replica->second.role == ReplicaRole::joining;
     // An owner has heard before us that the move is finished.
     if (replica != group.replicas.end() && takes_part(replica->second.role)) continue;
-    least = std::min(least, is_joining ? counter(replica->second, "filled_percent") : 0);
+    least = std::min(least, is_joining ? replica->second[Counter::filled_percent] : 0);
   }
   return least;
 }
@@ -208,15 +208,16 @@ void Patience::observe(const Survey& survey, const std::vector<std::string>& awa
 }
 
 bool Patience::has_progressed(const std::string& name, const ReplicaStatus& replica) {
-  const auto count = [&](const std::string& which) { return static_cast<std::int64_t>(counter(replica, which)); };
+  const auto count = [&](Counter counter) { return static_cast<std::int64_t>(replica[counter]); };
   if (replica.role == ReplicaRole::joining) {
-    const bool is_fuller = is_record(name + "filled", count("filled_percent"));
+    const bool is_fuller = is_record(name + "filled", count(Counter::filled_percent));
     // A full copy still fetches what a load writes, even if the move is stuck.
-    return (count("filled_percent") < 100 && is_record(name + "fetched", count("keys_fetched"))) || is_fuller;
+    return (count(Counter::filled_percent) < 100 && is_record(name + "fetched", count(Counter::keys_fetched))) ||
+           is_fuller;
   }
   if (replica.role != ReplicaRole::fallback) return false;
   const bool keeps_less = is_record(name + "kept", -static_cast<std::int64_t>(replica.hints));
-  return is_record(name + "delivered", count("hints_delivered")) || keeps_less;
+  return is_record(name + "delivered", count(Counter::hints_delivered)) || keeps_less;
 }
 
 bool Patience::is_record(const std::string& name, std::int64_t value) {

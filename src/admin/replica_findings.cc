@@ -123,11 +123,11 @@ void find_stuck_intents(const Survey& survey, std::vector<Diagnosis>& found) {
   std::map<std::uint64_t, Stuck> by_home;
   for (const Group& group : survey.groups) {
     const auto leader = group.replicas.find(group.leader);
-    if (leader == group.replicas.end() || counter(leader->second, "intents_stuck") == 0) continue;
-    Stuck& stuck = by_home[counter(leader->second, "intent_home")];
+    if (leader == group.replicas.end() || leader->second[Counter::intents_stuck] == 0) continue;
+    Stuck& stuck = by_home[leader->second[Counter::intent_home]];
     stuck.names.push_back(group.name);
-    stuck.intents += counter(leader->second, "intents_stuck");
-    stuck.age_ms = std::max(stuck.age_ms, counter(leader->second, "intent_age_ms"));
+    stuck.intents += leader->second[Counter::intents_stuck];
+    stuck.age_ms = std::max(stuck.age_ms, leader->second[Counter::intent_age_ms]);
   }
   for (const Group& home : survey.groups) {
     const auto stuck = by_home.find(home.partition.value());

@@ -11,13 +11,12 @@ namespace rift::admin {
 namespace {
 
 void add_samples(const ReplicaStatus& replica, Staleness& staleness) {
-  staleness.sampled += counter(replica, "reads_sampled");
-  staleness.unchecked += counter(replica, "reads_unchecked");
-  staleness.stale += counter(replica, "reads_stale");
-  for (std::size_t i = 0; i < staleness.by_age.size(); ++i)
-    staleness.by_age[i] += counter(replica, std::string(stale_ages[i].counter));
+  staleness.sampled += replica[Counter::reads_sampled];
+  staleness.unchecked += replica[Counter::reads_unchecked];
+  staleness.stale += replica[Counter::reads_stale];
+  for (std::size_t i = 0; i < staleness.by_age.size(); ++i) staleness.by_age[i] += replica[stale_ages[i].counter];
   for (std::size_t i = 0; i < staleness.by_versions.size(); ++i)
-    staleness.by_versions[i] += counter(replica, std::string(stale_versions[i].counter));
+    staleness.by_versions[i] += replica[stale_versions[i].counter];
 }
 
 void add_pairings(const Group& group, NodeId node, Upkeep& upkeep) {
@@ -36,12 +35,12 @@ void add_group(const Survey& survey, const Group& group, Upkeep& upkeep) {
   std::uint64_t tombstones = 0;
   std::uint64_t purged = 0;
   for (const auto& [node, replica] : group.replicas) {
-    upkeep.damaged_records += counter(replica, "damaged_records");
+    upkeep.damaged_records += replica[Counter::damaged_records];
     add_samples(replica, upkeep.staleness);
     if (!holds(group.owners, node)) continue;
     add_pairings(group, node, upkeep);
-    tombstones = std::max(tombstones, counter(replica, "tombstones"));
-    purged = std::max(purged, counter(replica, "purged"));
+    tombstones = std::max(tombstones, replica[Counter::tombstones]);
+    purged = std::max(purged, replica[Counter::purged]);
     for (const Holdup& holdup : replica.holdups) upkeep.holdups[{holdup.node, holdup.why}].insert(group.name);
   }
   upkeep.tombstones += tombstones;
@@ -58,9 +57,9 @@ WallTime purged_until(const Survey& survey, const std::string& keyspace) {
   for (const Group& group : survey.groups) {
     for (const auto& [node, replica] : group.replicas) {
       if (group.keyspace != keyspace || !holds(group.owners, node)) continue;
-      const std::uint64_t horizon = counter(replica, "horizon_ms");
+      const std::uint64_t horizon = replica[Counter::horizon_ms];
       newest = std::max(newest, horizon);
-      if (counter(replica, "tombstones") > 0) oldest = std::min(oldest.value_or(horizon), horizon);
+      if (replica[Counter::tombstones] > 0) oldest = std::min(oldest.value_or(horizon), horizon);
     }
   }
   return WallTime(WallTime::duration(static_cast<std::int64_t>(oldest.value_or(newest))));

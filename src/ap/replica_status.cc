@@ -36,28 +36,28 @@ ReplicaStatus ApReplica::status() const {
   if (core_.placement.awaits_queued_move()) status.last_change = "waiting for the moves of other partitions to end";
   if (stopped_) status.last_change = *stopped_;
   const Counters& counters = core_.counters;
-  // Sorted, so that the map needs no search. The health log asks every replica, also an idle one.
+  // The health log asks every replica, also an idle one.
   status.counters = {
-      {"awaited_after_loss", resync_.awaited_after_loss().size()},
-      {"beyond_drift", counters.beyond_drift},
-      {"clock_skew_refused", counters.clock_skew_refused},
-      {"concurrent_losses", counters.concurrent_losses},
-      {"copies_stored", counters.copies_stored},
-      {"copies_superseded", counters.copies_superseded},
-      {"dirty_marks", counters.dirty_marks},
-      {"hints_delivered", counters.hints_delivered},
-      {"hints_made", counters.hints_made},
-      {"levels_missed", counters.levels_missed},
-      {"messages_dropped", counters.messages_dropped},
-      {"reads", counters.reads},
-      {"reads_degraded", counters.reads_degraded},
-      {"reads_hedged", counters.reads_hedged},
-      {"repairs_sent", counters.repairs_sent},
-      {"scans", counters.scans},
-      {"tokens_not_met", counters.tokens_not_met},
-      {"writes", counters.writes},
+      {Counter::awaited_after_loss, resync_.awaited_after_loss().size()},
+      {Counter::beyond_drift, counters.beyond_drift},
+      {Counter::clock_skew_refused, counters.clock_skew_refused},
+      {Counter::concurrent_losses, counters.concurrent_losses},
+      {Counter::copies_stored, counters.copies_stored},
+      {Counter::copies_superseded, counters.copies_superseded},
+      {Counter::dirty_marks, counters.dirty_marks},
+      {Counter::hints_delivered, counters.hints_delivered},
+      {Counter::hints_made, counters.hints_made},
+      {Counter::levels_missed, counters.levels_missed},
+      {Counter::messages_dropped, counters.messages_dropped},
+      {Counter::reads, counters.reads},
+      {Counter::reads_degraded, counters.reads_degraded},
+      {Counter::reads_hedged, counters.reads_hedged},
+      {Counter::repairs_sent, counters.repairs_sent},
+      {Counter::scans, counters.scans},
+      {Counter::tokens_not_met, counters.tokens_not_met},
+      {Counter::writes, counters.writes},
   };
-  if (is_behind() && !is_behind_in_region()) status.counters["has_region_data"] = 1;
+  if (is_behind() && !is_behind_in_region()) status.counters.set(Counter::has_region_data, 1);
   delivery_.report(status.counters);
   if (core_.placement.owner()) report_repair(status);
   report_damage(status);
@@ -71,8 +71,9 @@ void ApReplica::report_damage(ReplicaStatus& status) const {
     if (record.is_last_copy && ++last_copies == 1 && !stopped_)
       status.last_change = "no replica has a sound copy of a corrupt record; see rift doctor";
   }
-  status.counters.insert(
-      {{"unreadable", damage.marks().size()}, {"unreadable_last_copies", last_copies}, {"gaps", damage.gaps().size()}});
+  status.counters.set({{Counter::unreadable, damage.marks().size()},
+                       {Counter::unreadable_last_copies, last_copies},
+                       {Counter::gaps, damage.gaps().size()}});
   // The node must not leave the cluster with them.
   if (!core_.placement.owner()) status.hints += damage.marks().size();
 }
@@ -84,16 +85,16 @@ void ApReplica::report_repair(ReplicaStatus& status) const {
   const auto horizon = core_.horizon.settled().wall().time_since_epoch();
   status.comparisons = anti_entropy_.comparisons();
   status.holdups = core_.horizon.holdups(root.due);
-  status.counters.insert({{"keys", root.keys - root.tombstones},
-                          {"tombstones", root.tombstones},
-                          {"purged", counters.purged},
-                          {"horizon_ms", static_cast<std::uint64_t>(horizon.count())},
-                          {"filled_percent", anti_entropy_.filled_percent()},
-                          {"comparisons", counters.comparisons},
-                          {"compare_bytes", counters.compare_bytes},
-                          {"keys_fetched", counters.keys_fetched},
-                          {"scrubs", counters.scrubs},
-                          {"damaged_records", counters.damaged_records}});
+  status.counters.set({{Counter::keys, root.keys - root.tombstones},
+                       {Counter::tombstones, root.tombstones},
+                       {Counter::purged, counters.purged},
+                       {Counter::horizon_ms, static_cast<std::uint64_t>(horizon.count())},
+                       {Counter::filled_percent, anti_entropy_.filled_percent()},
+                       {Counter::comparisons, counters.comparisons},
+                       {Counter::compare_bytes, counters.compare_bytes},
+                       {Counter::keys_fetched, counters.keys_fetched},
+                       {Counter::scrubs, counters.scrubs},
+                       {Counter::damaged_records, counters.damaged_records}});
   staleness_.report(status.counters);
 }
 

@@ -88,7 +88,7 @@ Result<ClusterState> read_rift_state(const BenchOptions& options) {
   std::map<PartitionId, std::uint64_t> terms;
   for (const auto& [node, member] : catalog.members) {
     const auto reply = TRY(AdminClient(member.client_address).status());
-    for (const auto& [name, count] : reply.status.counters) state.counters[name] += count;
+    for (const auto& [name, count] : reply.status.counters.by_name()) state.counters[name] += count;
     for (const ReplicaStatus& replica : reply.status.replicas) {
       if (!is_of(*keyspace, replica.partition)) continue;
       terms[replica.partition] = std::max(terms[replica.partition], replica.term.value());

@@ -5,26 +5,26 @@ namespace rift::cp {
 namespace {
 
 // A partition that has never met a transaction across partitions reports none of these.
-void count_transactions(const Core& core, std::size_t waiting, std::map<std::string, std::uint64_t>& counters) {
+void count_transactions(const Core& core, std::size_t waiting, ReplicaCounters& counters) {
   const TxnTable& txns = core.applier.txns();
   if (txns.open().empty() && txns.releases() == 0 && core.applier.applied().txn_commits == 0) return;
-  counters.insert({{"intents", 0},
-                   {"intents_stuck", 0},
-                   {"txn_commits", core.applier.applied().txn_commits},
-                   {"txn_conflicts", core.counters.txn_conflicts},
-                   {"txn_decisions", 0},
-                   {"txn_waiting", waiting}});
+  counters.set({{Counter::intents, 0},
+                {Counter::intents_stuck, 0},
+                {Counter::txn_commits, core.applier.applied().txn_commits},
+                {Counter::txn_conflicts, core.counters.txn_conflicts},
+                {Counter::txn_decisions, 0},
+                {Counter::txn_waiting, waiting}});
   const OpenTxn* oldest = nullptr;
   for (const auto& [id, txn] : txns.open()) {
-    ++counters[txn.is_intent() ? "intents" : "txn_decisions"];
+    counters.add(txn.is_intent() ? Counter::intents : Counter::txn_decisions);
     if (!txn.is_intent()) continue;
-    if (core.last_run >= txn.stuck_at()) ++counters["intents_stuck"];
+    if (core.last_run >= txn.stuck_at()) counters.add(Counter::intents_stuck);
     if (oldest == nullptr || txn.record.index < oldest->record.index) oldest = &txn;
   }
   if (oldest == nullptr) return;
-  counters["intent_age_ms"] =
-      static_cast<std::uint64_t>((core.last_run - oldest->seen_at) / std::chrono::milliseconds(1));
-  counters["intent_home"] = oldest->record.home.value();
+  const Duration age = core.last_run - oldest->seen_at;
+  counters.set(Counter::intent_age_ms, static_cast<std::uint64_t>(age / std::chrono::milliseconds(1)));
+  counters.set(Counter::intent_home, oldest->record.home.value());
 }
 
 }  // namespace
@@ -77,46 +77,45 @@ ReplicaStatus CpReplica::status() const {
                             .lag = core_.lag.lag_behind(peer.match)});
   }
   status.history.assign(core_.roles.events().begin(), core_.roles.events().end());
-  // Sorted, so that the map needs no search.
   status.counters = {
-      {"commands_applied", core_.counters.commands_applied},
-      {"compactions", core_.counters.compactions},
-      {"dedup_clients", core_.applier.dedup_clients()},
-      {"entries_applied", core_.counters.entries_applied},
-      {"entries_proposed", core_.counters.entries_proposed},
-      {"healed", core_.counters.healed},
-      {"last_term", core_.raft.last_term().value()},
-      {"log_entries", core_.raft.last_index() - core_.raft.floor().index},
-      {"malformed_commands", core_.applier.malformed()},
-      {"messages_dropped", core_.counters.messages_dropped},
-      {"read_retries", core_.counters.read_retries},
-      {"read_rounds", core_.counters.read_rounds},
-      {"reads_linearizable", core_.counters.reads_linearizable},
-      {"reads_local", core_.counters.reads_local},
-      {"refounded", core_.options.refounded},
-      {"refused", core_.counters.refused},
-      {"revision", core_.applier.applied().revision.value()},
-      {"role_changes", core_.counters.role_changes},
-      {"snapshots_damaged", core_.counters.snapshots_damaged},
-      {"snapshots_installed", core_.counters.snapshots_installed},
-      {"snapshots_sent", core_.counters.snapshots_sent},
-      {"state_hash", core_.applier.applied().hash},
-      {"superseded", core_.counters.superseded},
-      {"unknown", core_.counters.unknown},
-      {"watch_answers", core_.counters.watch_answers},
-      {"watches", watches_.size()},
-      {"writes", core_.counters.writes},
+      {Counter::commands_applied, core_.counters.commands_applied},
+      {Counter::compactions, core_.counters.compactions},
+      {Counter::dedup_clients, core_.applier.dedup_clients()},
+      {Counter::entries_applied, core_.counters.entries_applied},
+      {Counter::entries_proposed, core_.counters.entries_proposed},
+      {Counter::healed, core_.counters.healed},
+      {Counter::last_term, core_.raft.last_term().value()},
+      {Counter::log_entries, core_.raft.last_index() - core_.raft.floor().index},
+      {Counter::malformed_commands, core_.applier.malformed()},
+      {Counter::messages_dropped, core_.counters.messages_dropped},
+      {Counter::read_retries, core_.counters.read_retries},
+      {Counter::read_rounds, core_.counters.read_rounds},
+      {Counter::reads_linearizable, core_.counters.reads_linearizable},
+      {Counter::reads_local, core_.counters.reads_local},
+      {Counter::refounded, core_.options.refounded},
+      {Counter::refused, core_.counters.refused},
+      {Counter::revision, core_.applier.applied().revision.value()},
+      {Counter::role_changes, core_.counters.role_changes},
+      {Counter::snapshots_damaged, core_.counters.snapshots_damaged},
+      {Counter::snapshots_installed, core_.counters.snapshots_installed},
+      {Counter::snapshots_sent, core_.counters.snapshots_sent},
+      {Counter::state_hash, core_.applier.applied().hash},
+      {Counter::superseded, core_.counters.superseded},
+      {Counter::unknown, core_.counters.unknown},
+      {Counter::watch_answers, core_.counters.watch_answers},
+      {Counter::watches, watches_.size()},
+      {Counter::writes, core_.counters.writes},
   };
   count_transactions(core_, writes_.waiting_for_locks(), status.counters);
-  if (core_.lag.lags() || incoming_.is_receiving()) status.counters["lags"] = 1;
+  if (core_.lag.lags() || incoming_.is_receiving()) status.counters.set(Counter::lags, 1);
   if (incoming_.is_receiving())
-    status.counters.insert(
-        {{"snapshot_bytes", incoming_.received_bytes()}, {"snapshot_size", incoming_.offer().bytes}});
+    status.counters.set(
+        {{Counter::snapshot_bytes, incoming_.received_bytes()}, {Counter::snapshot_size, incoming_.offer().bytes}});
   if (core_.unreadable.is_found) {
-    status.counters.insert({{"unreadable", 1},
-                            {"checking", core_.unreadable.checked_to ? 1 : 0},
-                            {"kept_index", core_.unreadable.kept_index.value()},
-                            {"kept_term", core_.unreadable.kept_term.value()}});
+    status.counters.set({{Counter::unreadable, 1},
+                         {Counter::checking, core_.unreadable.checked_to ? 1 : 0},
+                         {Counter::kept_index, core_.unreadable.kept_index.value()},
+                         {Counter::kept_term, core_.unreadable.kept_term.value()}});
   }
   return status;
 }

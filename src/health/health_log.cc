@@ -64,7 +64,7 @@ void find_replica_faults(const NodeStatus& status, Faults& faults) {
   find("health.damaged", "this node has corrupt or incomplete data in ",
        [](const ReplicaStatus& it) { return is_damaged(it.role) || has_unreadable(it); });
   find("health.catching_up", "this node is catching up in ",
-       [](const ReplicaStatus& it) { return it.role == ReplicaRole::catching_up || counter(it, "lags") > 0; });
+       [](const ReplicaStatus& it) { return it.role == ReplicaRole::catching_up || it[Counter::lags] > 0; });
 }
 
 void find_hints(const NodeStatus& status, Faults& faults) {

@@ -101,7 +101,7 @@ std::optional<Obstacle> obstacle_to_stop(const Survey& survey, const Group& grou
 // Nobody can tell what the replica lacks until other voters return.
 bool awaits_quorum(const Survey& survey, const Group& group, NodeId node) {
   const ReplicaStatus& replica = group.replicas.at(node);
-  if (replica.leader != NodeId() || counter(replica, "lags") > 0) return false;
+  if (replica.leader != NodeId() || replica[Counter::lags] > 0) return false;
   const Nodes voters = current_voters(survey, group);
   const auto is_up = [&](NodeId it) { return is_available(state_of(survey, group, it)); };
   return 2 * std::ranges::count_if(voters, is_up) <= std::ssize(voters);

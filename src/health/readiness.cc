@@ -39,7 +39,7 @@ std::string why_not_cp(const NodeStatus& status, const topology::Keyspace& keysp
   if (!takes_part(replica.role) && !is_learner)
     return fmt::format("this node's replica does not serve (role: {})", to_string(replica.role));
   if (!holds(status.reachable, replica.leader)) return "this node reaches no leader";
-  if (counter(replica, "lags") > 0) return "this node is catching up";
+  if (replica[Counter::lags] > 0) return "this node is catching up";
   const std::vector<NodeId> usable = usable_peers(status);
   const std::size_t voters = replica.voters.size();
   if (has_default_level(keyspace, Level::all))
@@ -58,7 +58,7 @@ std::string why_not_at(Level level, bool hears, const NodeStatus& status, const 
   const std::string& region = topology::region_of(map, self);
   const bool is_local = level == Level::local_majority && topology::has_regions(map);
   const bool is_owner = own != nullptr && holds(partition.owners, self);
-  const bool has_resynced = is_owner && counter(*own, "awaited_after_loss") == 0;
+  const bool has_resynced = is_owner && own->counters[Counter::awaited_after_loss] == 0;
   const auto quorums = quorums_of(map, partition.owners, level, region,
                                   hears && !has_resynced ? lost_owners_of(keyspace, partition) : Losses());
   if (keyspace.sloppy && status.reachable.size() >= quorums.front().needed) return {};

@@ -29,7 +29,7 @@ bool follows_leader(const Group& group, NodeId node) {
 
 bool lacks_entries(const Group& group, NodeId node) {
   const auto lag = lag_of(group, node);
-  return !lag || !is_small(*lag) || counter(group.replicas.at(node), "lags") > 0;
+  return !lag || !is_small(*lag) || group.replicas.at(node)[Counter::lags] > 0;
 }
 
 struct AwaitedHints {
@@ -50,11 +50,11 @@ AwaitedHints hints_for(const Survey& survey, const Group& group, NodeId node) {
     if (!survey.are_connected(holder, node) || disk_hangs(*survey.status(holder))) continue;
     hints.holders.push_back(holder);
     hints.keys += debt->keys;
-    const auto progress = replica.counters.find("resync_percent_" + to_string(node));
-    if (progress == replica.counters.end()) continue;
-    const std::uint64_t percent = std::min<std::uint64_t>(progress->second, 100);
+    const auto progress = replica.counters.resync_percent(node);
+    if (!progress) continue;
+    const std::uint64_t percent = std::min<std::uint64_t>(*progress, 100);
     hints.resync_percent = std::min(hints.resync_percent.value_or(percent), percent);
-    hints.resync_keys += (counter(replica, "keys") + counter(replica, "tombstones")) * (100 - percent) / 100;
+    hints.resync_keys += (replica[Counter::keys] + replica[Counter::tombstones]) * (100 - percent) / 100;
   }
   return hints;
 }
@@ -70,8 +70,8 @@ std::string describe_hints(const AwaitedHints& hints) {
 }
 
 std::string describe_lag(const Group& group, NodeId node) {
-  if (const std::uint64_t received = counter(group.replicas.at(node), "snapshot_bytes"); received > 0) {
-    const std::uint64_t size = counter(group.replicas.at(node), "snapshot_size");  // an estimate
+  if (const std::uint64_t received = group.replicas.at(node)[Counter::snapshot_bytes]; received > 0) {
+    const std::uint64_t size = group.replicas.at(node)[Counter::snapshot_size];  // an estimate
     return fmt::format(": it has received {} of a snapshot{}", short_size(received),
                        size >= received ? " of about " + short_size(size) : "");
   }
@@ -103,7 +103,7 @@ std::string describe_role(const Survey& survey, const Group& group, NodeId node)
   const ReplicaStatus& replica = found->second;
   if (replica.role == ReplicaRole::learner) return describe_progress(survey, group, node);
   if (replica.role == ReplicaRole::catching_up)
-    return fmt::format("is catching up in {}: it has {} so far{}", group.name, counted(counter(replica, "keys"), "key"),
+    return fmt::format("is catching up in {}: it has {} so far{}", group.name, counted(replica[Counter::keys], "key"),
                        describe_resync(hints_for(survey, group, node)));
   return fmt::format("has a replica that {} (role: {})", is_damaged(replica.role) ? "is damaged" : "does not count",
                      to_string(replica.role));
@@ -130,7 +130,7 @@ bool is_available(ReplicaState state) {
 }
 
 std::vector<topology::LostOwner> unresolved_losses(const Survey& survey, const Group& group) {
-  const auto awaits = [](const auto& replica) { return counter(replica.second, "awaited_after_loss") > 0; };
+  const auto awaits = [](const auto& replica) { return replica.second[Counter::awaited_after_loss] > 0; };
   if (group.mode == Mode::cp || std::ranges::none_of(group.replicas, awaits)) return {};
   return lost_owners_of(*survey.catalog.find(group.keyspace), *survey.catalog.partition(group.partition));
 }
@@ -140,7 +140,7 @@ std::uint64_t keys_to_deliver(const Survey& survey, const Group& group, NodeId n
   return hints.keys + hints.resync_keys;
 }
 
-bool has_region_data(const ReplicaStatus& replica) { return counter(replica, "has_region_data") > 0; }
+bool has_region_data(const ReplicaStatus& replica) { return replica[Counter::has_region_data] > 0; }
 
 bool is_outdated(const Survey& survey, const Group& group, NodeId node) {
   const ReplicaStatus& replica = group.replicas.at(node);
@@ -149,9 +149,9 @@ bool is_outdated(const Survey& survey, const Group& group, NodeId node) {
   // It may not have heard of a loss that was accepted.
   if (group.mode == Mode::ap && survey.status(node)->epoch < survey.catalog.epoch) return true;
   // The replica has not heard yet that a quorum recovery has ended its group.
-  if (counter(replica, "refounded") < survey.catalog.partition(group.partition)->refounded) return true;
+  if (replica[Counter::refounded] < survey.catalog.partition(group.partition)->refounded) return true;
   // Other owners were given up for lost, and this one has yet to get what they owed it.
-  return counter(replica, "awaited_after_loss") > 0;
+  return replica[Counter::awaited_after_loss] > 0;
 }
 
 void find_catch_ups(Survey& survey) {

@@ -15,14 +15,11 @@ std::string describe_sync(const SyncStatus& sync) {
   return "a sync has taken " + short_time(sync.wait);
 }
 
-bool has_unreadable(const ReplicaStatus& replica) {
-  return counter(replica, "unreadable") + counter(replica, "gaps") > 0;
-}
+bool has_unreadable(const ReplicaStatus& replica) { return replica[Counter::unreadable] + replica[Counter::gaps] > 0; }
 
 bool has_flapping_link(const NodeStatus& status) {
   constexpr std::uint64_t reconnects_min = 3;  // as in cluster/deploy/alerts.yaml
-  const auto found = status.counters.find("recent_reconnects");
-  return found != status.counters.end() && found->second >= reconnects_min;
+  return status[NodeCounter::recent_reconnects] >= reconnects_min;
 }
 
 bool crosses_regions(const topology::Catalog& map, NodeId a, NodeId b) {

@@ -54,7 +54,7 @@ Tolerance tolerance_of(const Survey& survey, const Group& group, const std::vect
   it.spare = std::min(it.available - needed, spare);
   // A replica that has resynced counts no lost owners, and clients turn to it.
   const auto has_resynced = [&](NodeId node) {
-    return group.replicas.contains(node) && counter(group.replicas.at(node), "awaited_after_loss") == 0 &&
+    return group.replicas.contains(node) && group.replicas.at(node)[Counter::awaited_after_loss] == 0 &&
            count_available(survey, group, replicas, !region.empty(), node) > it.copies / 2;
   };
   if (it.spare < 0 && !lost.empty() && std::ranges::any_of(replicas, has_resynced)) it.spare = 0;

@@ -3,12 +3,12 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "env/storage.h"
+#include "kv/counter_set.h"
 #include "kv/dump.h"
 #include "kv/latencies.h"
 #include "kv/request.h"
@@ -77,12 +77,14 @@ struct NodeStatus {
   // Every other node in `reachable` has answered a ping within this time; absent: not reported.
   std::optional<Duration> reachable_age = std::nullopt;
   std::vector<ReplicaStatus> replicas;
-  // Rounds, syncs, frames, requests and others, by name.
-  std::map<std::string, std::uint64_t> counters;
+  NodeCounters counters;
   Latencies latencies{};
   ProcessStatus process{};
   std::optional<SyncStatus> sync{};  // absent: an earlier release
   std::vector<LinkStatus> links{};   // one for each other member; empty in earlier releases
+
+  // 0 if the node does not report the counter.
+  std::uint64_t operator[](NodeCounter counter) const { return counters[counter]; }
 };
 
 struct StatusReply {

@@ -2,14 +2,13 @@
 // it.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "kv/counter_set.h"
 #include "kv/replica_role.h"
 #include "kv/request.h"
 
@@ -89,21 +88,21 @@ struct Holdup {
 // had missed.
 struct StaleAge {
   Duration most;
-  std::string_view counter;
+  Counter counter;
 };
-constexpr StaleAge stale_ages[] = {{std::chrono::milliseconds(1), "stale_1ms"},
-                                   {std::chrono::milliseconds(10), "stale_10ms"},
-                                   {std::chrono::milliseconds(100), "stale_100ms"},
-                                   {std::chrono::seconds(1), "stale_1s"},
-                                   {std::chrono::seconds(10), "stale_10s"},
-                                   {std::chrono::minutes(1), "stale_1m"},
-                                   {Duration::max(), "stale_longer"}};
+constexpr StaleAge stale_ages[] = {{std::chrono::milliseconds(1), Counter::stale_1ms},
+                                   {std::chrono::milliseconds(10), Counter::stale_10ms},
+                                   {std::chrono::milliseconds(100), Counter::stale_100ms},
+                                   {std::chrono::seconds(1), Counter::stale_1s},
+                                   {std::chrono::seconds(10), Counter::stale_10s},
+                                   {std::chrono::minutes(1), Counter::stale_1m},
+                                   {Duration::max(), Counter::stale_longer}};
 struct StaleVersions {
   std::uint64_t most;
-  std::string_view counter;
+  Counter counter;
 };
 constexpr StaleVersions stale_versions[] = {
-    {1, "behind_1"}, {2, "behind_2"}, {10, "behind_10"}, {~0ULL, "behind_more"}};
+    {1, Counter::behind_1}, {2, Counter::behind_2}, {10, Counter::behind_10}, {~0ULL, Counter::behind_more}};
 
 struct ReplicaStatus {
   PartitionId partition;
@@ -125,16 +124,13 @@ struct ReplicaStatus {
   bool settled = false;             // that configuration is committed, and no change is under way
   std::vector<PeerProgress> peers;  // leader only
   std::vector<RoleEvent> history;   // the latest role changes, oldest first
-  std::map<std::string, std::uint64_t> counters;
+  ReplicaCounters counters;
   // ap owners.
   std::vector<Comparison> comparisons{};  // one for each other owner, once it has been compared
   std::vector<Holdup> holdups{};
-};
 
-// Returns a counter that the replica reports, or 0 if it does not report that one.
-inline std::uint64_t counter(const ReplicaStatus& replica, const std::string& name) {
-  const auto it = replica.counters.find(name);
-  return it == replica.counters.end() ? 0 : it->second;
-}
+  // 0 if the replica does not report the counter.
+  std::uint64_t operator[](Counter counter) const { return counters[counter]; }
+};
 
 }  // namespace rift

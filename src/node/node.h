@@ -260,7 +260,7 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   // By name: dropped keyspaces that some members may still serve, because they have not heard of
   // the drop.
   std::map<std::string, std::shared_ptr<DroppedKeyspace>> unheard_drops_;
-  std::map<std::string, std::uint64_t> counters_;
+  NodeCounters counters_;
 };
 
 }  // namespace rift::node

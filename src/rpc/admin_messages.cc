@@ -238,7 +238,7 @@ void fill_replica(const ReplicaStatus& status, v1::ReplicaStatus& message) {
     d.set_oldest_ms(static_cast<std::uint64_t>(debt.oldest.time_since_epoch().count()));
     d.set_dirty_since_ms(static_cast<std::uint64_t>(debt.dirty_since.time_since_epoch().count()));
   }
-  for (const auto& [name, count] : status.counters) (*message.mutable_counters())[name] = count;
+  for (const auto& [name, count] : status.counters.by_name()) (*message.mutable_counters())[name] = count;
   fill_repair(status, message);
 }
 
@@ -274,7 +274,7 @@ ReplicaStatus to_replica(const v1::ReplicaStatus& message) {
                             .oldest = WallTime(std::chrono::milliseconds(debt.oldest_ms())),
                             .dirty_since = WallTime(std::chrono::milliseconds(debt.dirty_since_ms()))});
   }
-  for (const auto& [name, count] : message.counters()) status.counters[name] = count;
+  for (const auto& [name, count] : message.counters()) status.counters.set_by_name(name, count);
   take_repair(message, status);
   return status;
 }
@@ -339,7 +339,7 @@ void fill(const NodeStatus& status, v1::StatusResponse& message) {
   message.set_epoch(status.epoch.value());
   for (const NodeId node : status.reachable) message.add_reachable(node.value());
   for (const ReplicaStatus& replica : status.replicas) fill_replica(replica, *message.add_replicas());
-  for (const auto& [name, count] : status.counters) (*message.mutable_counters())[name] = count;
+  for (const auto& [name, count] : status.counters.by_name()) (*message.mutable_counters())[name] = count;
   if (status.disk) {
     message.mutable_disk()->set_free_bytes(status.disk->free_bytes);
     message.mutable_disk()->set_reserve_bytes(status.disk->reserve_bytes);
@@ -363,7 +363,7 @@ NodeStatus to_node_status(const v1::StatusResponse& message) {
   status.epoch = MapEpoch(message.epoch());
   for (const std::uint32_t node : message.reachable()) status.reachable.push_back(NodeId(node));
   for (const v1::ReplicaStatus& replica : message.replicas()) status.replicas.push_back(to_replica(replica));
-  for (const auto& [name, count] : message.counters()) status.counters[name] = count;
+  for (const auto& [name, count] : message.counters()) status.counters.set_by_name(name, count);
   if (message.has_clock_skew()) {
     topology::ClockSkew& skew = status.clock_skew.emplace();
     skew.ahead = std::chrono::milliseconds(message.clock_skew().ahead_ms());

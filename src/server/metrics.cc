@@ -37,16 +37,9 @@ void add_total(prometheus::Registry& registry, const std::string& name, const st
   prometheus::BuildCounter().Name(name).Help(help).Register(registry).Add(labels).Increment(value);
 }
 
-// Whether a counter of the node (node/admin/admin.cc) can fall, because it counts what exists at
-// present.
-bool is_level(std::string_view name) {
-  return name == "open_requests" || name == "timers" || name == "sleeping_replicas" || name == "shards" ||
-         name == "certificate_failures" || name == "recent_reconnects" || name == "protocol" ||
-         name == "protocol_demanded";
-}
-
 void add_node_counter(prometheus::Registry& registry, const std::string& name, std::uint64_t value) {
-  if (is_level(name))
+  const auto counter = counter_named<NodeCounter>(name);
+  if (counter && is_gauge(*counter))
     return add_gauge(registry, "rift_node_" + name, "Current value of the node gauge " + name, {},
                      static_cast<double>(value));
   add_total(registry, "rift_node_" + name + "_total", "Total of the node counter " + name, {},
@@ -65,38 +58,39 @@ Labels with(Labels labels, const std::string& name, std::string_view value) {
   return labels;
 }
 
-double counter_of(const ReplicaStatus& replica, std::string_view name) {
-  return static_cast<double>(counter(replica, std::string(name)));
-}
+double counter_of(const ReplicaStatus& replica, Counter counter) { return static_cast<double>(replica[counter]); }
 
 // A counter of replicas. The metric is a gauge unless its name ends with _total.
 struct ReplicaMetric {
-  std::string_view counter;
+  Counter counter;
   std::string_view name;
   std::string_view help;
 };
 constexpr ReplicaMetric ap_metrics[] = {
-    {"keys", "rift_ap_keys", "Number of keys in this replica."},
-    {"tombstones", "rift_ap_tombstones", "Number of tombstones in this replica."},
-    {"purged", "rift_ap_purged_total", "Tombstones purged from this replica."},
-    {"comparisons", "rift_ap_comparisons_total", "Anti-entropy rounds completed with other replicas."},
-    {"compare_bytes", "rift_ap_compare_bytes_total", "Bytes sent and received for anti-entropy."},
-    {"keys_fetched", "rift_ap_keys_fetched_total", "Keys fetched by anti-entropy and partition moves."},
-    {"scrubs", "rift_ap_scrubs_total", "Completed scrubs (full scans for corrupt records) of this replica."},
-    {"damaged_records", "rift_ap_damaged_records_total", "Corrupt records detected in this replica."},
-    {"reads_sampled", "rift_ap_reads_sampled_total",
+    {Counter::keys, "rift_ap_keys", "Number of keys in this replica."},
+    {Counter::tombstones, "rift_ap_tombstones", "Number of tombstones in this replica."},
+    {Counter::purged, "rift_ap_purged_total", "Tombstones purged from this replica."},
+    {Counter::comparisons, "rift_ap_comparisons_total", "Anti-entropy rounds completed with other replicas."},
+    {Counter::compare_bytes, "rift_ap_compare_bytes_total", "Bytes sent and received for anti-entropy."},
+    {Counter::keys_fetched, "rift_ap_keys_fetched_total", "Keys fetched by anti-entropy and partition moves."},
+    {Counter::scrubs, "rift_ap_scrubs_total", "Completed scrubs (full scans for corrupt records) of this replica."},
+    {Counter::damaged_records, "rift_ap_damaged_records_total", "Corrupt records detected in this replica."},
+    {Counter::reads_sampled, "rift_ap_reads_sampled_total",
      "Reads at consistency level ONE that were sampled and checked against the other replicas."},
-    {"reads_stale", "rift_ap_reads_stale_total", "Sampled reads that returned stale data."},
-    {"reads_unchecked", "rift_ap_reads_unchecked",
+    {Counter::reads_stale, "rift_ap_reads_stale_total", "Sampled reads that returned stale data."},
+    {Counter::reads_unchecked, "rift_ap_reads_unchecked",
      "Sampled reads whose staleness check is waiting for a replica or was abandoned."}};
 constexpr ReplicaMetric txn_metrics[] = {
-    {"intents", "rift_txn_intents", "Transactions across partitions that hold locks in this replica."},
-    {"intents_stuck", "rift_txn_intents_stuck", "Intents that are overdue, and that recovery has failed to end."},
-    {"txn_decisions", "rift_txn_decisions",
+    {Counter::intents, "rift_txn_intents", "Transactions across partitions that hold locks in this replica."},
+    {Counter::intents_stuck, "rift_txn_intents_stuck",
+     "Intents that are overdue, and that recovery has failed to end."},
+    {Counter::txn_decisions, "rift_txn_decisions",
      "Decisions that this home partition keeps until every writer has finished."},
-    {"txn_waiting", "rift_txn_waiting_writes", "Writes that wait for a locked key. Reported by the leader."},
-    {"txn_commits", "rift_txn_commits_total", "Transactions across partitions that have written to this partition."},
-    {"txn_conflicts", "rift_txn_conflicts_total", "Requests and prepares that were refused because a key was locked."}};
+    {Counter::txn_waiting, "rift_txn_waiting_writes", "Writes that wait for a locked key. Reported by the leader."},
+    {Counter::txn_commits, "rift_txn_commits_total",
+     "Transactions across partitions that have written to this partition."},
+    {Counter::txn_conflicts, "rift_txn_conflicts_total",
+     "Requests and prepares that were refused because a key was locked."}};
 
 void add_counters(prometheus::Registry& registry, std::span<const ReplicaMetric> metrics, const ReplicaStatus& replica,
                   const Labels& labels) {
@@ -139,18 +133,18 @@ void add_ap_replica(prometheus::Registry& registry, const ReplicaStatus& replica
   add_counters(registry, ap_metrics, replica, labels);
   add_gauge(registry, "rift_ap_purged_until_timestamp_seconds",
             "Unix time up to which tombstones are purged, or 0 before the first purge.", labels,
-            counter_of(replica, "horizon_ms") / 1000);
+            counter_of(replica, Counter::horizon_ms) / 1000);
   if (replica.role == ReplicaRole::joining) {
     add_gauge(registry, "rift_ap_move_filled_ratio",
               "Fraction of a moving partition that this new replica has fetched.", labels,
-              counter_of(replica, "filled_percent") / 100);
+              counter_of(replica, Counter::filled_percent) / 100);
   }
   for (const Holdup& holdup : replica.holdups) {
     add_gauge(registry, "rift_ap_purge_held_up", "1 while the node in the 'by' label blocks the purge of tombstones.",
               with(with(labels, "by", to_string(holdup.node)), "why", name_of(holdup.why)), 1);
   }
   add_comparisons(registry, replica, labels);
-  if (counter_of(replica, "reads_sampled") > 0) add_staleness(registry, replica, labels);
+  if (counter_of(replica, Counter::reads_sampled) > 0) add_staleness(registry, replica, labels);
 }
 
 void add_latencies(prometheus::Registry& registry, const Latencies& latencies) {
@@ -215,7 +209,7 @@ void add_damage(prometheus::Registry& registry, const ReplicaStatus& replica, co
   add_gauge(registry, "rift_replica_damaged", "1 while this replica has corrupt or doubtful data.", labels,
             is_damaged(replica.role) || health::has_unreadable(replica) ? 1 : 0);
   add_total(registry, "rift_replica_damage_total", "Corrupt records found (ap), or states replaced after damage (cp).",
-            labels, counter_of(replica, "damaged_records") + counter_of(replica, "healed"));
+            labels, counter_of(replica, Counter::damaged_records) + counter_of(replica, Counter::healed));
 }
 
 void add_lag(prometheus::Registry& registry, const Lag& lag, const Labels& labels) {
@@ -241,17 +235,17 @@ void add_cp_replica(prometheus::Registry& registry, const ReplicaStatus& replica
   add_gauge(registry, "rift_raft_apply_lag_entries", "Raft log entries that are committed but not yet applied.", labels,
             behind(replica.applied, replica.commit));
   add_total(registry, "rift_raft_role_changes_total", "Changes of this replica's Raft role or leader.", labels,
-            counter_of(replica, "role_changes"));
+            counter_of(replica, Counter::role_changes));
   for (const PeerProgress& peer : replica.peers) {
     add_gauge(registry, "rift_raft_peer_lag_entries",
               "Raft log entries by which the peer lags behind. Reported by the leader.",
               with(labels, "peer", to_string(peer.node)), behind(peer.match, replica.last));
     if (peer.lag) add_lag(registry, *peer.lag, with(labels, "peer", to_string(peer.node)));
   }
-  if (!replica.counters.contains("intents")) return;
+  if (!replica.counters.contains(Counter::intents)) return;
   add_counters(registry, txn_metrics, replica, labels);
   add_gauge(registry, "rift_txn_oldest_intent_seconds", "Age of the oldest intent in this replica, or 0.", labels,
-            counter_of(replica, "intent_age_ms") / 1000);
+            counter_of(replica, Counter::intent_age_ms) / 1000);
 }
 
 }  // namespace
@@ -294,7 +288,7 @@ std::string metrics_text(const NodeStatus& status, const topology::Catalog& map)
               {{"region", region}}, 1);
   add_links(registry, status, map);
   add_latencies(registry, status.latencies);
-  for (const auto& [name, value] : status.counters) add_node_counter(registry, name, value);
+  for (const auto& [name, value] : status.counters.by_name()) add_node_counter(registry, name, value);
   for (const ReplicaStatus& replica : status.replicas) {
     const auto labels = with(labels_of(replica), "mode", to_string(replica.mode));
     add_damage(registry, replica, labels);

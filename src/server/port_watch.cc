@@ -31,11 +31,21 @@ Result<std::vector<rpc::Endpoint>> endpoints_of(const std::string& listened) {
 }  // namespace
 
 NodeStatus with_ports(NodeStatus status, const PortReport& report) {
-  status.counters["connections_refused"] = report.refused;
+  status.counters.set(NodeCounter::connections_refused, report.refused);
   if (!status.ready || report.trouble.empty()) return status;
   status.ready = false;
   status.not_ready_because = report.trouble;
   return status;
+}
+
+NodeCounters counters_of(const access::Refusals& refusals) {
+  return {{NodeCounter::refused_denied, refusals.denied},
+          {NodeCounter::refused_client_rate, refusals.client_rate},
+          {NodeCounter::refused_client_connections, refusals.client_connections},
+          {NodeCounter::refused_bytes_in_flight, refusals.bytes_in_flight},
+          {NodeCounter::refused_batch_size, refusals.batch_size},
+          {NodeCounter::refused_streams, refusals.streams},
+          {NodeCounter::refused_slow_reader, refusals.slow_reader}};
 }
 
 PortWatch::PortWatch(Options options) : options_(std::move(options)), stop_(::eventfd(0, EFD_CLOEXEC)) {

@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "access/refusals.h"
 #include "base/log.h"
 #include "base/time.h"
 #include "kv/admin.h"
@@ -23,6 +24,7 @@ struct PortReport {
 };
 // Adds the number of refused connections. Marks the node as not ready if a port does not answer.
 NodeStatus with_ports(NodeStatus status, const PortReport& report);
+NodeCounters counters_of(const access::Refusals& refusals);
 
 class PortWatch {
  public:

@@ -159,14 +159,14 @@ std::uint64_t resident_bytes() {
 // Adds what the node itself cannot know. Runs on the shard's thread.
 void complete_status(const Process& process, NodeStatus& status) {
   status = with_ports(std::move(status), process.ports);
-  status.counters["corrupt_reads"] = process.engine->stats().corrupt_reads;
-  status.counters["protocol"] = wire::protocol_newest;
-  status.counters.merge(process.gate.refusals->counters());
-  status.counters["refused_slow_reader"] += process.replies->refusals();
+  status.counters.set(NodeCounter::corrupt_reads, process.engine->stats().corrupt_reads);
+  status.counters.set(NodeCounter::protocol, wire::protocol_newest);
+  status.counters.add(counters_of(*process.gate.refusals));
+  status.counters.add(NodeCounter::refused_slow_reader, process.replies->refusals());
   if (process.api_of_shard != nullptr)
-    status.counters["refused_client_connections"] += process.api_of_shard->refused_by_address();
+    status.counters.add(NodeCounter::refused_client_connections, process.api_of_shard->refused_by_address());
   const CertificateWatch::Report certificate = process.certificate->report();
-  if (process.gate.is_closed) status.counters["certificate_failures"] = certificate.failures;
+  if (process.gate.is_closed) status.counters.set(NodeCounter::certificate_failures, certificate.failures);
   status.process = {.release = RIFT_VERSION,
                     .exposure = process.preflight.exposure,
                     .certificate_end = certificate.end,

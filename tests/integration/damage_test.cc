@@ -172,7 +172,7 @@ class Damaged : public testing::Test {
     std::uint64_t healed = 0;
     const auto status = MUST(AdminClient(nodes_.node(victim).listen, test::patience).status());
     for (const ReplicaStatus& replica : status.status.replicas) {
-      if (replica.mode == Mode::cp) healed += replica.counters.at("healed");
+      if (replica.mode == Mode::cp) healed += replica.counters.at(Counter::healed);
     }
     EXPECT_EQ(healed, 2U) << "both of its groups were silent first";
     ASSERT_TRUE(nodes_.supervisor().kill(NodeId(2)));

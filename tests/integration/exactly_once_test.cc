@@ -14,9 +14,9 @@ using test::Nodes;
 
 // Raises a counter of its own, one step at a time. Nobody else writes the key, so a failed
 // comparison means that a step was applied twice or lost.
-class Counter {
+class CountingClient {
  public:
-  Counter(std::unique_ptr<Client> client, std::string key) : client_(std::move(client)), key_(std::move(key)) {
+  CountingClient(std::unique_ptr<Client> client, std::string key) : client_(std::move(client)), key_(std::move(key)) {
     thread_ = std::jthread([this](const std::stop_token& stop) {
       // The first write opens the client's dedup window. If the answer to that request is lost,
       // nobody can prove that it had no effect.
@@ -76,11 +76,11 @@ TEST(ExactlyOnce, CountersKeepTheirCountWhileNodesAreKilledAndPaused) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937 random(seed);
 
-  std::vector<std::unique_ptr<Counter>> counters;
+  std::vector<std::unique_ptr<CountingClient>> counters;
   for (int i = 0; i < 6; ++i) {
     // Some clients give up before an election is over, so that outcomes stay unknown.
     const auto deadline = i % 2 == 0 ? Duration(std::chrono::milliseconds(400)) : Duration(std::chrono::seconds(10));
-    counters.push_back(std::make_unique<Counter>(nodes.client(deadline), "counter" + std::to_string(i)));
+    counters.push_back(std::make_unique<CountingClient>(nodes.client(deadline), "counter" + std::to_string(i)));
   }
   const auto sum = [&] {
     std::uint64_t result = 0;

@@ -119,7 +119,7 @@ class Far {
   }
   std::uint64_t snapshots_installed(const std::string& keyspace, NodeId node) const {
     const auto status = replica(keyspace, node);
-    return status ? status->counters.at("snapshots_installed") : 0;
+    return status ? status->counters.at(Counter::snapshots_installed) : 0;
   }
   NodeId led(const std::string& keyspace) const {
     std::optional<NodeId> node;

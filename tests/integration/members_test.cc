@@ -33,7 +33,7 @@ class Grown : public testing::Test {
   }
   std::uint64_t refused_at(NodeId node) {
     const auto told = status(node);
-    return told && told->counters.contains("hellos_refused") ? told->counters.at("hellos_refused") : 0;
+    return told ? told->counters[NodeCounter::hellos_refused] : 0;
   }
   bool is_reached(NodeId node, NodeId from) {
     const auto told = status(from);

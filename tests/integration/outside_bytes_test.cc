@@ -283,12 +283,10 @@ TEST_F(OutsideBytes, MalformedFramesOnThePeerPortAreCountedAndDropped) {
           .to_string();
   const std::uint32_t bank = nodes_->keyspace("bank")->partitions.front().id.value();
   const std::uint32_t carts = nodes_->keyspace("carts")->partitions.front().id.value();
-  const auto counted = [](const char* name) {
-    const auto status = MUST(AdminClient(address(), test::patience).status());
-    const auto found = status.status.counters.find(name);
-    return found == status.status.counters.end() ? 0 : found->second;
+  const auto counted = [](NodeCounter counter) {
+    return MUST(AdminClient(address(), test::patience).status()).status[counter];
   };
-  const std::uint64_t before = counted("frames_malformed");
+  const std::uint64_t before = counted(NodeCounter::frames_malformed);
 
   std::vector<std::string> frames = {"x", noise(100, 8), noise(100'000, 9), noise(limits::frame_bytes_max, 10)};
   const Bytes ping = wire::encode_message(wire::Ping{.sequence = 1, .sent = {}});
@@ -326,8 +324,8 @@ TEST_F(OutsideBytes, MalformedFramesOnThePeerPortAreCountedAndDropped) {
       ASSERT_TRUE(stranger.send({frame})) << "lane " << lane << ", " << frame.size() << " bytes";
     stranger.end();
   }
-  EXPECT_TRUE(test::eventually([&] { return counted("frames_malformed") >= before + 3 * broken; }))
-      << counted("frames_malformed") - before << " of " << 3 * broken;
+  EXPECT_TRUE(test::eventually([&] { return counted(NodeCounter::frames_malformed) >= before + 3 * broken; }))
+      << counted(NodeCounter::frames_malformed) - before << " of " << 3 * broken;
 
   // A frame that is too large or empty ends the connection, because no node sends one.
   for (const std::string& frame : {std::string(limits::frame_bytes_max + 1, 'x'), std::string()}) {

@@ -66,8 +66,8 @@ TEST_F(Rot, T37ADamagedBlockIsFoundByTheScrubAndMendedFromTheOthers) {
   flip_a_bit(victim);
   const int pid = nodes_->node(victim).pid;
   ASSERT_TRUE(comes_to(victim, "carts/0", [](const ReplicaStatus& replica) {
-    return replica.role == ReplicaRole::owner && replica.counters.at("damaged_records") > 0 &&
-           replica.counters.at("scrubs") > 0;
+    return replica.role == ReplicaRole::owner && replica.counters.at(Counter::damaged_records) > 0 &&
+           replica.counters.at(Counter::scrubs) > 0;
   }));
   EXPECT_EQ(nodes_->node(victim).pid, pid);
   ASSERT_TRUE(nodes_->supervisor().kill(NodeId(1)));

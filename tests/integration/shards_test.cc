@@ -35,8 +35,8 @@ TEST(Shards, NoAcknowledgedWriteIsMissingAfterAKill) {
   EXPECT_THAT(test::missing(*nodes.client(), "carts", test::all_acknowledged(ap), Level::all), testing::IsEmpty());
   for (const std::string& address : nodes.addresses()) {
     const auto counters = MUST(AdminClient(address, test::patience).status()).status.counters;
-    EXPECT_EQ(counters.at("shards"), 4U);
-    EXPECT_GT(counters.at("parallel_rounds"), 0U);
+    EXPECT_EQ(counters.at(NodeCounter::shards), 4U);
+    EXPECT_GT(counters.at(NodeCounter::parallel_rounds), 0U);
   }
 }
 

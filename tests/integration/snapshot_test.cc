@@ -30,15 +30,13 @@ class Away : public testing::Test {
     }
     return std::nullopt;
   }
-  std::uint64_t counter(NodeId id, const std::string& name) const {
+  std::uint64_t counter(NodeId id, Counter which) const {
     const auto status = replica(id);
-    if (!status) return 0;
-    const auto found = status->counters.find(name);
-    return found == status->counters.end() ? 0 : found->second;
+    return status ? status->counters[which] : 0;
   }
   std::uint64_t snapshots_sent() const {
     std::uint64_t sum = 0;
-    for (const NodeId id : nodes.ids()) sum += id == away ? 0 : counter(id, "snapshots_sent");
+    for (const NodeId id : nodes.ids()) sum += id == away ? 0 : counter(id, Counter::snapshots_sent);
     return sum;
   }
   // Waits until the node has applied everything that the others have committed at the time of the

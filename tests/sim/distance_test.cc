@@ -48,16 +48,16 @@ class Distance : public testing::Test {
     EXPECT_TRUE(cluster->wait([&] { return answer->took > 0s; }, 10s));
     return *answer;
   }
-  std::uint64_t total(const std::string& name) {
+  std::uint64_t total(Counter counter) {
     std::uint64_t sum = 0;
     bool is_reported = false;
     for (const NodeId node : cluster->ids()) {
       for (const ReplicaStatus& replica : cluster->status(node).replicas) {
-        sum += counter(replica, name);
-        is_reported = is_reported || replica.counters.contains(name);
+        sum += replica[counter];
+        is_reported = is_reported || replica.counters.contains(counter);
       }
     }
-    EXPECT_TRUE(is_reported) << name;
+    EXPECT_TRUE(is_reported) << name_of(counter);
     return sum;
   }
   std::string leader_region() {
@@ -73,7 +73,8 @@ class Distance : public testing::Test {
 TEST_F(Distance, CausesNoElectionHintHedgeOrRepeat) {
   start();
   const auto needless = [&] {
-    return std::vector{total("role_changes"), total("hints_made"), total("reads_hedged"), total("read_retries")};
+    return std::vector{total(Counter::role_changes), total(Counter::hints_made), total(Counter::reads_hedged),
+                       total(Counter::read_retries)};
   };
   const auto before = needless();
   std::vector<std::shared_ptr<Timed>> answers;
@@ -94,7 +95,7 @@ TEST_F(Distance, CausesNoElectionHintHedgeOrRepeat) {
 // One lost packet stops a TCP connection for a round trip and 200 ms.
 TEST_F(Distance, AStalledLineDeposesNoLeader) {
   start();
-  const std::uint64_t before = total("role_changes");
+  const std::uint64_t before = total(Counter::role_changes);
   for (int i = 0; i < 10; ++i) {
     for (const NodeId to : cluster->ids())
       cluster->network().set_quality(*cluster->leader_of("bank"), to, {.delay = to > NodeId(2) ? 550ms : 0ms});
@@ -102,7 +103,7 @@ TEST_F(Distance, AStalledLineDeposesNoLeader) {
     cluster->network().reset_qualities();
     world.run_for(2s);
   }
-  EXPECT_EQ(total("role_changes"), before);
+  EXPECT_EQ(total(Counter::role_changes), before);
 }
 
 TEST_F(Distance, ConcurrentRequestsTakeOneRoundTripEach) {

@@ -103,7 +103,7 @@ void add_a_node_behind_a_member(Offer offer) {
   cluster.add_node(NodeId(4));
   administrator.add(NodeId(4), [] {});
   world.run_for(10s);
-  EXPECT_GT(cluster.status(NodeId(3)).counters["hellos_refused"], 0U);
+  EXPECT_GT(cluster.status(NodeId(3)).counters[NodeCounter::hellos_refused], 0U);
   EXPECT_TRUE(cluster.status(NodeId(4)).ready);
   EXPECT_EQ(world.recorder().marks().contains("node.introduced"), is_offered_a_map);
   EXPECT_FALSE(world.recorder().marks().contains("node.expelled"));

@@ -185,7 +185,8 @@ TEST(Failover, TheGroupsOfADeadNodeSpread) {
   };
   std::map<NodeId, std::ptrdiff_t> before;
   for (const NodeId node : bank.cluster.ids()) before[node] = led_by(node);
-  EXPECT_GT(bank.cluster.status(bank.others.front()).counters.at("sleeping_replicas"), 0U) << "the hint must wake them";
+  EXPECT_GT(bank.cluster.status(bank.others.front()).counters.at(NodeCounter::sleeping_replicas), 0U)
+      << "the hint must wake them";
   bank.crash();
   bank.world.run_for(150ms);
   std::ptrdiff_t taken = 0;

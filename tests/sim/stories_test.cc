@@ -264,12 +264,12 @@ TEST_F(Far, ASnapshotFillsTheLinkAndHoldsNobodyUp) {
   world_.run_for(seconds(2));
   const Term term = replica(leader)->term;
   MUST(cluster_.restart(away));
-  const auto is_sending = [&] { return replica(leader)->counters.at("snapshots_sent") > 0; };
+  const auto is_sending = [&] { return replica(leader)->counters.at(Counter::snapshots_sent) > 0; };
   ASSERT_TRUE(cluster_.wait(is_sending, seconds(10)));
   const Time begun = world_.now();
   const auto is_installed = [&] {
     const auto status = replica(away);
-    return status && status->counters.at("snapshots_installed") > 0;
+    return status && status->counters.at(Counter::snapshots_installed) > 0;
   };
   Duration slowest{};
   while (!is_installed() && world_.now() < begun + seconds(60)) {

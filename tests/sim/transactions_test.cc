@@ -180,7 +180,7 @@ class InterruptedTxn : ShardedBank {
     for (std::size_t i = 0; i < 3; ++i) {
       const auto status = healthy_leader(i);
       EXPECT_TRUE(status || victims_.size() > 1);
-      if (!status || counter(*status, "intents") == 0) continue;
+      if (!status || status->counters[Counter::intents] == 0) continue;
       EXPECT_FALSE(healthy_leader(0)) << status->name << " is still locked";
       ++seen_["waited"];
       SimClient& waiter = client(status->leader);
@@ -348,7 +348,7 @@ TEST(Transactions, LeaveNoLockBehindInARollingRestart) {
     for (const NodeId other : bank.cluster.ids()) {
       for (const ReplicaStatus& replica : bank.cluster.status(other).replicas) {
         if (replica.leader != other) continue;
-        EXPECT_LT(counter(replica, "intent_age_ms"), 400U) << replica.name << " after " << to_string(id);
+        EXPECT_LT(replica[Counter::intent_age_ms], 400U) << replica.name << " after " << to_string(id);
       }
     }
   }

@@ -25,7 +25,7 @@ Measures::Reading Measures::reading_of(const Scene& scene) {
     const ReplicaStatus* replica = scene.replica("carts", node);
     if (replica == nullptr) continue;
     reading.hints += replica->hints;
-    for (const auto& [name, count] : replica->counters) reading.counters[name][node] = count;
+    reading.counters[node] = replica->counters;
   }
   return reading;
 }
@@ -135,14 +135,14 @@ class Measures::Wording {
 
   std::string hints() const {
     const Reading now = reading_of(scene_);
-    return fmt::format("The nodes stored {} and delivered {}.", counted(growth("hints_made", now), "hint"),
-                       grouped(growth("hints_delivered", now)));
+    return fmt::format("The nodes stored {} and delivered {}.", counted(growth(Counter::hints_made, now), "hint"),
+                       grouped(growth(Counter::hints_delivered, now)));
   }
 
   std::string repairs() const {
     const Reading& during = measures_.during_;
     return fmt::format("Before the heal, reads sent {}, while {} still waited.",
-                       counted(growth("repairs_sent", during), "repair"), counted(during.hints, "hint"));
+                       counted(growth(Counter::repairs_sent, during), "repair"), counted(during.hints, "hint"));
   }
 
   std::string agreement() const {
@@ -169,16 +169,14 @@ class Measures::Wording {
     return std::max(longest, measures_.during_.at - last);
   }
 
-  static std::map<NodeId, std::uint64_t> counter(const Reading& reading, const std::string& name) {
-    const auto found = reading.counters.find(name);
-    return found != reading.counters.end() ? found->second : std::map<NodeId, std::uint64_t>();
-  }
-
   // Since the fault began, summed over the nodes. A restarted node counts from zero again.
-  std::uint64_t growth(const std::string& name, const Reading& to) const {
-    auto earlier = counter(measures_.before_, name);
+  std::uint64_t growth(Counter counter, const Reading& to) const {
+    const auto& before = measures_.before_.counters;
     std::uint64_t sum = 0;
-    for (const auto& [node, count] : counter(to, name)) sum += count >= earlier[node] ? count - earlier[node] : count;
+    for (const auto& [node, counters] : to.counters) {
+      const std::uint64_t earlier = before.contains(node) ? before.at(node)[counter] : 0;
+      sum += counters[counter] >= earlier ? counters[counter] - earlier : counters[counter];
+    }
     return sum;
   }
 

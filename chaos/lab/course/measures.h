@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "history/history.h"
+#include "kv/counter_set.h"
 
 namespace rift::chaos::lab {
 
@@ -40,9 +41,9 @@ class Measures {
     Time at{};
     std::optional<NodeId> leader{};  // of bank
     Term term{};
-    std::map<NodeId, std::uint64_t> uncommitted{};                      // log entries of bank
-    std::uint64_t hints = 0;                                            // pending in carts
-    std::map<std::string, std::map<NodeId, std::uint64_t>> counters{};  // of carts
+    std::map<NodeId, std::uint64_t> uncommitted{};  // log entries of bank
+    std::uint64_t hints = 0;                        // pending in carts
+    std::map<NodeId, ReplicaCounters> counters{};   // of carts
   };
   static Reading reading_of(const Scene& scene);
 

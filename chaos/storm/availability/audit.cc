@@ -302,7 +302,7 @@ void Audit::check_locks(const health::Survey& survey) {
     for (const auto& [id, map] : maps_) {
       for (const ReplicaStatus& replica : cluster_.status(id).replicas) {
         if (replica.partition == group.partition && replica.role == ReplicaRole::leader &&
-            counter(replica, "intents_stuck") > 0)
+            replica[Counter::intents_stuck] > 0)
           fail(fmt::format("{} is healthy, but a transaction has left keys locked there", group.name));
       }
     }

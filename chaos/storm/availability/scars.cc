@@ -19,7 +19,7 @@ std::string find_scar_in(const health::Survey& now, const health::Group& group) 
   if (group.leader == NodeId()) return "has no leader";
   if (!keyspace.leader_region.empty() && topology::region_of(now.catalog, group.leader) != keyspace.leader_region)
     return "is led from outside its leader region";
-  return counter(group.replicas.at(group.leader), "intents") > 0 ? "has locked keys" : "";
+  return group.replicas.at(group.leader)[Counter::intents] > 0 ? "has locked keys" : "";
 }
 
 Result<void> demand_done(const Response& response) {

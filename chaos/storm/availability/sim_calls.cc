@@ -17,7 +17,7 @@ Result<IdentityReply> SimCalls::identity(const std::string& address) {
 Result<StatusReply> SimCalls::status(const std::string& address, Wait) {
   sim::SimNode& node = *TRY(running_at(address));
   StatusReply reply{.status = cluster_.status(node.id()), .client_address = address, .peer_address = address};
-  reply.status.counters["protocol"] = node.protocol();
+  reply.status.counters.set(NodeCounter::protocol, node.protocol());
   if (node.disk().pressure() == env::Pressure::disk_full) reply.status.disk = env::Space{.reserve_bytes = 1};
   return reply;
 }

@@ -83,7 +83,7 @@ void Misreader::calm() {
   if (!std::exchange(is_on_, false)) return;
   const auto has_given_up = [](const ReplicaStatus& replica) {
     return replica.mode == Mode::cp &&
-           (replica.role == ReplicaRole::stopped || replica.counters.contains("unreadable"));
+           (replica.role == ReplicaRole::stopped || replica.counters.contains(Counter::unreadable));
   };
   for (const NodeId id : cluster_.ids()) {
     cluster_.node(id).disk().misread({});

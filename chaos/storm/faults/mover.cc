@@ -245,8 +245,7 @@ void Mover::mend_last_copies() {
   for (const auto& [id, since] : harmed_) {
     sim::SimDisk& disk = cluster_.node(id).disk();
     for (const ReplicaStatus& replica : cluster_.status(id).replicas) {
-      const auto last_copies = replica.counters.find("unreadable_last_copies");
-      if (last_copies == replica.counters.end() || last_copies->second == 0) continue;
+      if (replica[Counter::unreadable_last_copies] == 0) continue;
       note("last_copy_rotten");
       const auto range = wire::ap_data_range(replica.partition, Generation(1));
       const auto rows = MUST(disk.scan(env::Table::state_ap, range, SIZE_MAX, SIZE_MAX));
@@ -274,9 +273,9 @@ std::string Mover::unfinished() {
       if (replica.role != ReplicaRole::owner)
         return fmt::format("{} is {} on {}: {}", replica.name, to_string(replica.role), to_string(id),
                            replica.last_change);
-      if (replica.counters.at("unreadable") > 0)
+      if (replica.counters.at(Counter::unreadable) > 0)
         return fmt::format("{} still has an unreadable record on {}", replica.name, to_string(id));
-      if (replica.counters.at("tombstones") > 0)
+      if (replica.counters.at(Counter::tombstones) > 0)
         return fmt::format("{} still has tombstones on {}; {} members block the purge", replica.name, to_string(id),
                            replica.holdups.size());
     }

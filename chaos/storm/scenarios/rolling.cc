@@ -132,7 +132,7 @@ class RollingRun {
     if (node.disk().pressure() == env::Pressure::disk_full) reply.status.disk = env::Space{.reserve_bytes = 1};
     for (ReplicaStatus& replica : reply.status.replicas) {
       if (node.protocol() == wire::protocol_newest) break;
-      replica.counters.erase("lags");  // earlier releases measure no lag
+      replica.counters.erase(Counter::lags);  // earlier releases measure no lag
       for (PeerProgress& peer : replica.peers) peer.lag.reset();
     }
     return reply;

@@ -102,7 +102,7 @@ class TxnRun {
     for (const auto& [id, node] : cluster_.nodes()) {
       if (!node->is_up() || node->protocol() == wire::protocol_newest) continue;
       for (const ReplicaStatus& replica : cluster_.status(id).replicas) {
-        if (!has_feature(node->protocol(), wire::Feature::two_phase) && replica.counters.contains("intents"))
+        if (!has_feature(node->protocol(), wire::Feature::two_phase) && replica.counters.contains(Counter::intents))
           return fail(Code::invalid, "an earlier release has got an intent");
       }
       node->crash(sim::SimDisk::Crash::kill);
@@ -226,11 +226,11 @@ Result<void> await_end_of_transactions(sim::Cluster& cluster, Duration limit) {
     if (!leaders) continue;
     end = std::min(end, world.now() + limit);
     const auto busy = std::ranges::find_if(*leaders, [](const ReplicaStatus& leader) {
-      return counter(leader, "intents") + counter(leader, "txn_decisions") > 0 || leader.applied < leader.last;
+      return leader[Counter::intents] + leader[Counter::txn_decisions] > 0 || leader.applied < leader.last;
     });
     if (busy == leaders->end()) return {};
-    why = fmt::format("{} still has {} intents and {} decisions", busy->name, counter(*busy, "intents"),
-                      counter(*busy, "txn_decisions"));
+    why = fmt::format("{} still has {} intents and {} decisions", busy->name, busy->counters[Counter::intents],
+                      busy->counters[Counter::txn_decisions]);
   }
   return fail(Code::timeout, why);
 }

@@ -438,7 +438,7 @@ Result<void> HintDelivery::progressed(NodeId target, OwnerDelivery& delivery, Tu
 }
 
 // Records are stored in the order of their keys' hashes, so the cursor shows the share.
-void HintDelivery::report(std::map<std::string, std::uint64_t>& counters) const {
+void HintDelivery::report(ReplicaCounters& counters) const {
   for (const auto& [target, delivery] : deliveries_) {
     if (!book_.bulk_hint(target) || !delivery.reachable) continue;
     const auto is_passed = [&, &cursor = delivery.bulk.cursor](std::uint64_t percent) {
@@ -446,7 +446,7 @@ void HintDelivery::report(std::map<std::string, std::uint64_t>& counters) const 
     };
     std::uint64_t percent = 0;
     while (percent < 99 && is_passed(percent + 1)) ++percent;
-    counters["resync_percent_" + to_string(target)] = percent;
+    counters.set_resync_percent(target, percent);
   }
 }
 

@@ -51,7 +51,7 @@ class HintDelivery {
   // Returns when tick() is due. Also schedules idle deliveries to owners that have hints.
   Time next(Time now);
   // Adds how far the pass over each bulk hint has come, such as "resync_percent_n3".
-  void report(std::map<std::string, std::uint64_t>& counters) const;
+  void report(ReplicaCounters& counters) const;
   void check_invariants() const;
 
  private:

@@ -100,16 +100,16 @@ void Staleness::count(const Sample& sample) {
   ++by_versions_[i];
 }
 
-void Staleness::report(std::map<std::string, std::uint64_t>& counters) const {
-  counters["reads_sampled"] = sampled_;
-  counters["reads_unchecked"] = given_up_ + samples_.size();
-  counters["reads_stale"] = std::accumulate(by_age_.begin(), by_age_.end(), std::uint64_t{0});
+void Staleness::report(ReplicaCounters& counters) const {
+  counters.set(Counter::reads_sampled, sampled_);
+  counters.set(Counter::reads_unchecked, given_up_ + samples_.size());
+  counters.set(Counter::reads_stale, std::accumulate(by_age_.begin(), by_age_.end(), std::uint64_t{0}));
   // A status lists many replicas, so it leaves empty buckets out.
   for (std::size_t i = 0; i < by_age_.size(); ++i) {
-    if (by_age_[i] > 0) counters.emplace(stale_ages[i].counter, by_age_[i]);
+    if (by_age_[i] > 0) counters.set(stale_ages[i].counter, by_age_[i]);
   }
   for (std::size_t i = 0; i < by_versions_.size(); ++i) {
-    if (by_versions_[i] > 0) counters.emplace(stale_versions[i].counter, by_versions_[i]);
+    if (by_versions_[i] > 0) counters.set(stale_versions[i].counter, by_versions_[i]);
   }
 }
 

@@ -25,7 +25,7 @@ class Staleness {
   void on_reply(NodeId from, const wire::ProbeReply& reply);
   void tick(Turn& turn);
   Time next() const { return samples_.empty() ? Time::max() : retry_at_; }
-  void report(std::map<std::string, std::uint64_t>& counters) const;
+  void report(ReplicaCounters& counters) const;
 
  private:
   struct Sample {

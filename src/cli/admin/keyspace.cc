@@ -199,7 +199,7 @@ void warn_of_few_replicas(const topology::Catalog& map, const topology::Keyspace
 // An earlier release would ignore the numbers, and place the keyspace in any region.
 Result<void> check_knows_region_copies(const NodeStatus& status) {
   constexpr std::uint64_t first_protocol = 10;  // wire::Feature::region_copies
-  if (status.counters.at("protocol") >= first_protocol) return {};
+  if (status[NodeCounter::protocol] >= first_protocol) return {};
   return rift::fail(Code::invalid, to_string(status.identity.node) +
                                        " runs an earlier release, which has no replicas per region; upgrade it first");
 }

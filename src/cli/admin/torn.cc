@@ -50,7 +50,7 @@ bool has_unchecked(const backup::TornReport& report) { return !report.unchecked.
 
 std::vector<std::string> keyspaces_with_transactions(const admin::Survey& survey) {
   std::vector<std::string> names;
-  const auto has_met_any = [](const auto& replica) { return replica.second.counters.contains("txn_commits"); };
+  const auto has_met_any = [](const auto& replica) { return replica.second.counters.contains(Counter::txn_commits); };
   for (const admin::Group& group : survey.groups) {
     if (std::ranges::any_of(group.replicas, has_met_any) && std::ranges::count(names, group.keyspace) == 0)
       names.push_back(group.keyspace);

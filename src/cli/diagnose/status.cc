@@ -60,7 +60,7 @@ json to_json(const ReplicaStatus& replica) {
                 {"learners", json_nodes(replica.learners)},
                 {"settled", replica.settled},
                 {"history", json::array()},
-                {"counters", to_json(replica.counters)},
+                {"counters", to_json(replica.counters.by_name())},
                 {"comparisons", json::array()},
                 {"holdups", json::array()}};
   for (const Comparison& comparison : replica.comparisons) value["comparisons"].push_back(to_json(comparison));
@@ -108,7 +108,7 @@ json to_json(const std::string& endpoint, const Result<StatusReply>& reply) {
                 {"closed", status.process.exposure == Exposure::closed},
                 {"certificate_end_ms", json_moment(status.process.certificate_end)},
                 {"replicas", json::array()},
-                {"counters", to_json(status.counters)}};
+                {"counters", to_json(status.counters.by_name())}};
   for (const ReplicaStatus& replica : status.replicas) value["replicas"].push_back(to_json(replica));
   return value;
 }

@@ -78,8 +78,7 @@ Result<std::optional<DumpRecord>> dump_transaction(const DumpRequest& request, c
 
 Result<void> check_no_gaps(const Replica& replica) {
   const ReplicaStatus status = replica.status();
-  const auto gaps = status.counters.find("gaps");
-  if (gaps == status.counters.end() || gaps->second == 0) return {};
+  if (status[Counter::gaps] == 0) return {};
   return fail(Code::corruption, status.name + " has lost keys in a corrupt block of the store; run `rift doctor`");
 }
 

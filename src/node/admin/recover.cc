@@ -136,7 +136,7 @@ Result<void> Node::recover_quorum_here(const topology::Partition& partition, std
   if (!founded) return founded;
   drop_replica(partition.id, Code::no_leader, "the Raft group is restarting for quorum recovery");
   MARK(env_.recorder, "node.refounded");
-  ++counters_["refoundings"];
+  counters_.add(NodeCounter::refoundings);
   return {};
 }
 
@@ -146,7 +146,7 @@ void Node::follow_recoveries(Turn& turn) {
       if (partition.refounded == 0) continue;
       const auto followed = follow_recovery(partition, turn);
       if (followed) continue;
-      ++counters_["refoundings_failed"];
+      counters_.add(NodeCounter::refoundings_failed);
       LOG_ERROR(env_.log, "node.refounding_failed", "{}: {}", topology::partition_name(keyspace, partition),
                 followed.error().detail);
     }

@@ -8,7 +8,10 @@ namespace {
 void check_nothing_to_report(const ReplicaStatus& status) {
   ASSERT(status.leader != NodeId());
   ASSERT(!is_damaged(status.role));
-  for (const char* name : {"lags", "unreadable", "intents", "txn_decisions"}) ASSERT(counter(status, name) == 0);
+  ASSERT(status[Counter::lags] == 0);
+  ASSERT(status[Counter::unreadable] == 0);
+  ASSERT(status[Counter::intents] == 0);
+  ASSERT(status[Counter::txn_decisions] == 0);
 }
 
 }  // namespace

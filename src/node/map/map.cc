@@ -107,7 +107,7 @@ void Node::start_missing_replicas(Turn& turn) {
 void Node::start_replica(const topology::Keyspace& keyspace, const topology::Partition& partition, Turn& turn) {
   auto opened = replicas_.open(keyspace, partition, turn);
   if (!opened) {
-    ++counters_["replicas_not_started"];
+    counters_.add(NodeCounter::replicas_not_started);
     LOG_ERROR(env_.log, "node.replica_not_started", "{}: {}", partition_name(keyspace, partition),
               opened.error().detail);
   } else if (opened->replica) {
@@ -148,7 +148,7 @@ void Node::remove_stored_replica(PartitionId partition, Code code, const std::st
     MapFollower::store_pulled(map_.encode_map(), turn);
     read_map_again();
   }
-  ++counters_["replicas_buried"];
+  counters_.add(NodeCounter::replicas_buried);
   LOG_INFO(env_.log, "node.replica_buried", "partition={} because={}", partition.value(), why);
 }
 

@@ -176,10 +176,10 @@ std::vector<ReplicaStatus> ReplicaHost::not_running() const {
     if (is_sound) replica.role = ReplicaRole::superseded;
     replica.leader = NodeId();
     replica.last_change = "another node recovered this Raft group; waiting for the new leader";
-    replica.counters["awaits_successor"] = 1;
+    replica.counters.set(Counter::awaits_successor, 1);
     // `rift members recover` of the first release looks for this name, which running replicas use
     // for lost writes.
-    replica.counters["superseded"] = 1;
+    replica.counters.set(Counter::superseded, 1);
     statuses.push_back(std::move(replica));
   }
   return statuses;

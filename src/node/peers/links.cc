@@ -16,7 +16,7 @@ namespace rift::node {
 env::Admission Node::accept(env::ConnectionId connection, env::Lane lane, ByteView hello) {
   const auto decoded = wire::decode_hello(hello);
   if (!decoded) {
-    ++counters_["hellos_malformed"];
+    counters_.add(NodeCounter::hellos_malformed);
     return env::Admission::refused;
   }
   const bool has_run_before = peers_.start_of(decoded->node, decoded->disk) != 0;
@@ -24,7 +24,7 @@ env::Admission Node::accept(env::ConnectionId connection, env::Lane lane, ByteVi
   if (identity_.cluster.is_zero() && !decoded->cluster.is_zero())
     joins_.claim = Claim{.cluster = decoded->cluster, .by = decoded->node, .at = loop_.now().steady};
   if (!verdict.peer) {
-    ++counters_["hellos_refused"];
+    counters_.add(NodeCounter::hellos_refused);
     if (const auto times = peers_.count_refusal(decoded->node, verdict.why, loop_.now().steady)) {
       LOG_WARN(env_.log, "node.peer_refused", "rejected a peer connection from {}{}: {}", to_string(decoded->node),
                *times > 1 ? fmt::format(" ({} times since the last report)", *times) : "", verdict.why);
@@ -95,12 +95,12 @@ void Node::on_disconnect(NodeId peer, env::Lane lane) {
 void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
   const auto from = peer_of(connection);
   if (!from) {
-    ++counters_["frames_unknown_sender"];
+    counters_.add(NodeCounter::frames_unknown_sender);
     return env_.network.close(connection);  // a live process dials again, and is expelled
   }
   auto decoded = wire::decode_frame(frame);
   if (!decoded) {
-    ++counters_["frames_malformed"];
+    counters_.add(NodeCounter::frames_malformed);
     return;
   }
   map_.note_epoch(*from, decoded->epoch);
@@ -109,21 +109,21 @@ void Node::receive(env::ConnectionId connection, env::Lane lane, Bytes frame) {
   for (wire::FramePart& part : decoded->parts) {
     if (lane == env::Lane::control && loop_.receive_asleep(*from, part, now)) continue;
     if (part.message.empty()) {  // only on_process_ended() may say that
-      ++counters_["messages_malformed"];
+      counters_.add(NodeCounter::messages_malformed);
     } else if (part.partition == PartitionId()) {
       on_node_message(connection, *from, part.message);
     } else if (loop_.hosts(part.partition) && loop_.generation(part.partition) != part.generation) {
       // One of the two nodes is in a group that quorum recovery has replaced. The cluster map
       // tells which.
       MARK(env_.recorder, "node.other_generation");
-      ++counters_["messages_other_generation"];
+      counters_.add(NodeCounter::messages_other_generation);
       map_.note_unknown_partition(*from, part.partition);
     } else if (loop_.hosts(part.partition)) {
       loop_.receive(part.partition, *from, lane, std::move(part.message));
     } else {
       // The partition is unknown here, or its replica was removed. The cluster map will tell
       // which. The sender repeats what matters.
-      ++counters_["messages_unknown_partition"];
+      counters_.add(NodeCounter::messages_unknown_partition);
       map_.note_unknown_partition(*from, part.partition);
       on_successor_message(part.partition, part.generation, part.message);
     }
@@ -150,7 +150,7 @@ void Node::link_down(NodeId peer, env::Lane lane) {
 void Node::on_node_message(env::ConnectionId connection, NodeId from, const Bytes& message) {
   auto decoded = wire::decode<wire::NodeMessage>(message);
   if (!decoded) {
-    ++counters_["messages_malformed"];
+    counters_.add(NodeCounter::messages_malformed);
     return;
   }
   if (auto* ping = std::get_if<wire::Ping>(&*decoded)) {
@@ -240,7 +240,7 @@ void Node::ping() {
 void Node::pull_map() {
   const auto from = map_.next_pull();
   if (!from) return;
-  ++counters_["map_pulls"];
+  counters_.add(NodeCounter::map_pulls);
   loop_.outbox().add(*from, env::Lane::control, PartitionId(),
                      wire::encode_message(wire::MapPull{.epoch = map_.catalog()->epoch}));
   loop_.schedule_round();
@@ -255,7 +255,7 @@ void Node::on_map_pull(NodeId from, const wire::MapPull& pull) {
 void Node::on_map_push(env::ConnectionId connection, NodeId from, const wire::MapPush& push) {
   auto catalog = wire::decode_catalog(push.catalog);
   if (!catalog) {
-    ++counters_["messages_malformed"];
+    counters_.add(NodeCounter::messages_malformed);
     return;
   }
   if (!map_.catalog() || catalog->cluster != identity_.cluster) return;

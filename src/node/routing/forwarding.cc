@@ -134,7 +134,7 @@ void Router::send_forward(RequestId id, NodeId to, Request request) {
     request.max_staleness = {};
     request.level = Level::majority;  // keeps every bound
   }
-  ++counters_["forwarded"];
+  counters_.add(NodeCounter::forwarded);
   loop_.outbox().add_forward(to, id, wire::encode_message(wire::Forward{.request = std::move(request)}));
   arm_forward_timer(open->deadline);
   loop_.schedule_round();
@@ -231,7 +231,7 @@ void Router::note_leader(const OpenRequest& open, const Response& response) {
 
 void Router::take_forward(NodeId from, Request request) {
   if (!taken_forwards_.is_new(from, request.id)) {
-    ++counters_["forwards_repeated"];
+    counters_.add(NodeCounter::forwards_repeated);
     MARK(env_.recorder, "node.forward_repeated");
     return;
   }

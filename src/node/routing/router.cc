@@ -198,7 +198,7 @@ void Router::route(Origin origin, Request request) {
   if (request.budget == Duration::zero()) request.budget = limits::request_budget_default;
 
   if (requests_.size() >= open_requests_max) {
-    ++counters_["refused_overloaded"];
+    counters_.add(NodeCounter::refused_overloaded);
     requests_.answer(origin, refuse(request.id, Code::overloaded,
                                     fmt::format("too many pending requests on this node ({})", requests_.size()),
                                     "slow down, or spread the load over more nodes"));
@@ -283,7 +283,7 @@ void Router::end_leader_waits() {
 void Router::submit_here(Request request) {
   const RequestId id = request.id;
   if (!loop_.submit(std::move(request))) {
-    ++counters_["refused_overloaded"];
+    counters_.add(NodeCounter::refused_overloaded);
     finish(refuse(id, Code::overloaded,
                   fmt::format("too many queued requests on this node ({})", limits::shard_inbox_requests_max),
                   "slow down, or spread the load over more nodes"));

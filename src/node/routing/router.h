@@ -76,7 +76,7 @@ class Router {
   const Meter& meter() const { return meter_; }
   std::size_t open_requests() const { return requests_.size(); }
   bool has_forwards() const { return requests_.next_forward_deadline().has_value(); }
-  const std::map<std::string, std::uint64_t>& counters() const { return counters_; }
+  const NodeCounters& counters() const { return counters_; }
   void check_invariants() const {
     requests_.check_invariants();
     taken_forwards_.check_invariants();
@@ -142,7 +142,7 @@ class Router {
   Time last_awake_ = Time::max();  // as of note_awake()
   Time reads_old_until_{};         // requests that are read until then may be old
   // Scripts read `forwarded`, so it exists from the start.
-  std::map<std::string, std::uint64_t> counters_ = {{"forwarded", 0}};
+  NodeCounters counters_ = {{NodeCounter::forwarded, 0}};
 };
 
 }  // namespace rift::node

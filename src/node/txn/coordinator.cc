@@ -73,7 +73,7 @@ void Coordinator::begin_attempt(bool is_in_order) {
               .is_in_order = is_in_order,
               .patience = patience,
               .end = std::min(deadline_, now() + patience)};
-  if (is_in_order) ++shared_.counters["txn_retries"];
+  if (is_in_order) shared_.counters.add(NodeCounter::txn_retries);
   for (SplitTxn::Part& part : txn_.parts()) part.vote.reset();
   for (std::size_t part = 0; part < (is_in_order ? 1 : parts); ++part) prepare(part, TxnBranch::none);
 }

@@ -32,7 +32,7 @@ struct Coordination {
   TxnCalls calls{router, loop};
   Duration round_trip{};  // the longest one to another node
   std::size_t held_bytes = 0;
-  std::map<std::string, std::uint64_t> counters{};
+  NodeCounters counters{};
   // By keyspace and holder; see Transactions::pause().
   std::map<std::pair<KeyspaceId, std::uint64_t>, Time> paused_until{};
 };

@@ -48,9 +48,9 @@ void Coordinator::answer_decided() {
 void Coordinator::answer(Response response) {
   if (std::exchange(has_answered_, true)) return;
   shared_.held_bytes -= held_bytes_;
-  ++shared_.counters[response.outcome == Outcome::done       ? "txn_done"
-                     : response.outcome == Outcome::not_done ? "txn_not_done"
-                                                             : "txn_unknown"];
+  shared_.counters.add(response.outcome == Outcome::done       ? NodeCounter::txn_done
+                       : response.outcome == Outcome::not_done ? NodeCounter::txn_not_done
+                                                               : NodeCounter::txn_unknown);
   Receipt& receipt = response.receipt;
   receipt.asked = request_.level;
   // Clients take the leader and the read token for those of the partition that they have addressed.

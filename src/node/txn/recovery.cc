@@ -30,7 +30,7 @@ void TxnRecovery::end_intent(const std::string& keyspace, const Task& task, cons
   const auto finish = [this, keyspace, task, bytes = wire::write_bytes_of(intent.part)](const Response& response) {
     auto decision = reply_in(response);
     if (!decision) return static_cast<void>(running_.erase(task));
-    ++shared_.counters["txn_recovered"];
+    shared_.counters.add(NodeCounter::txn_recovered);
     shared_.calls.send({.keyspace = keyspace,
                         .partition = task.first,
                         .message = {.phase = wire::TxnPhase::finish,

@@ -22,7 +22,7 @@ class Transactions {
   void pause(KeyspaceId keyspace, std::uint64_t holder, Duration length);
 
   bool is_busy() const { return shared_.calls.is_busy(); }
-  const std::map<std::string, std::uint64_t>& counters() const { return shared_.counters; }
+  const NodeCounters& counters() const { return shared_.counters; }
 
  private:
   void begin(Request request, const topology::Keyspace& keyspace);

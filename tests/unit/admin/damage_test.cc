@@ -19,7 +19,7 @@ TEST(DamagePlan, ChoosesTheLongestLogOnceAMajorityHasGivenUp) {
   EXPECT_TRUE(diagnose_damage(group).at(0).remedy.ends_with("rift members recover --damaged"));
   EXPECT_EQ(MUST(plan_damage(cluster.survey)).at(0).node, n1) << "of equal logs, the sound one";
 
-  group.replicas.at(n2).counters.insert({{"kept_term", 2}, {"kept_index", 9}});
+  group.replicas.at(n2).counters.set({{Counter::kept_term, 2}, {Counter::kept_index, 9}});
   EXPECT_EQ(MUST(plan_damage(cluster.survey)).at(0).node, n2);
   EXPECT_EQ(MUST(plan_damage(cluster.survey, n1)).at(0).node, n1);
 }
@@ -29,7 +29,7 @@ TEST(DamagePlan, TheDoctorNamesTheNodeOfARepairedRecord) {
   cluster.holds({.node = 2});
   Group& group = cluster.survey.groups.front();
   EXPECT_TRUE(diagnose_damage(group).empty());
-  group.replicas.at(n2).counters["damaged_records"] = 1;
+  group.replicas.at(n2).counters.set(Counter::damaged_records, 1);
   EXPECT_TRUE(diagnose_damage(group).at(0).cause.ends_with("on n2, and has none left"));
 }
 

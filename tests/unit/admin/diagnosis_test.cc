@@ -44,7 +44,8 @@ TEST(Diagnosis, NamesAReplicaInARegionThatIsToHaveNone) {
 
 TEST(Diagnosis, NamesTheStuckIntentsOfLeaders) {
   Reported cluster(Mode::cp);
-  cluster.replica(n2).counters = {{"intents_stuck", 2}, {"intent_home", 2}, {"intent_age_ms", 4100}};
+  cluster.replica(n2).counters = {
+      {Counter::intents_stuck, 2}, {Counter::intent_home, 2}, {Counter::intent_age_ms, 4100}};
   EXPECT_EQ(problems_of(cluster), "");
   cluster.replica(n1).counters = cluster.replica(n2).counters;
   EXPECT_EQ(problems_of(cluster),
@@ -74,7 +75,7 @@ TEST(Diagnosis, FindsAProblemWheneverSomeNodeMayNotStop) {
       if (random.chance(0.1)) cluster.cut(node, other);
       if (random.chance(0.05)) std::erase(cluster.status(node).reachable, other);
       if (random.chance(0.05)) cluster.replica(node).debts = {{.target = other}};
-      if (random.chance(0.05)) cluster.replica(node).counters = {{"lags", 1}, {"gaps", 1}};
+      if (random.chance(0.05)) cluster.replica(node).counters = {{Counter::lags, 1}, {Counter::gaps, 1}};
       if (random.chance(0.05)) cluster.replica(node).settled = false;
       if (random.chance(0.05)) cluster.replica(node).leader = other;
       if (random.chance(0.05)) cluster.status(node).sync->wait = std::chrono::seconds(3);

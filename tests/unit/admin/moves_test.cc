@@ -38,7 +38,7 @@ struct Moving : Cluster {
 
 TEST(Moves, SayHowFarTheyAreAndWhoIsSilent) {
   Moving cluster({n1, n2, n4});
-  cluster.replica(n4).counters["filled_percent"] = 40;
+  cluster.replica(n4).counters.set(Counter::filled_percent, 40);
   const auto moves = moves_in(cluster.survey, "bank");
   ASSERT_EQ(moves.size(), 1U);
   EXPECT_EQ(route_of(moves.front()), "from n3 to n4");
@@ -93,29 +93,29 @@ TEST(Patience, LastsWhileThereIsProgress) {
     return patience.is_over(now);
   };
   EXPECT_FALSE(is_over_after(0s));
-  for (const char* name : {"filled_percent", "keys_fetched", "keys_fetched"}) {
-    ++cluster.replica(n4).counters[name];
-    EXPECT_FALSE(is_over_after(11s)) << name;
+  for (const Counter counter : {Counter::filled_percent, Counter::keys_fetched, Counter::keys_fetched}) {
+    cluster.replica(n4).counters.add(counter);
+    EXPECT_FALSE(is_over_after(11s)) << name_of(counter);
   }
-  cluster.replica(n4).counters["filled_percent"] = 100;
+  cluster.replica(n4).counters.set(Counter::filled_percent, 100);
   EXPECT_FALSE(is_over_after(11s));
-  ++cluster.replica(n4).counters["keys_fetched"];
+  cluster.replica(n4).counters.add(Counter::keys_fetched);
   EXPECT_FALSE(is_over_after(9s));
   EXPECT_TRUE(is_over_after(1s)) << "a full copy that fetches the writes of a load";
   ++cluster.partition().placement;
-  cluster.replica(n4).counters["filled_percent"] = 1;
+  cluster.replica(n4).counters.set(Counter::filled_percent, 1);
   EXPECT_FALSE(is_over_after(11s)) << "the move has begun again";
   cluster.finish();
   cluster.replica(n3).role = ReplicaRole::fallback;
   EXPECT_FALSE(is_over_after(11s));
-  ++cluster.replica(n3).counters["hints_delivered"];
+  cluster.replica(n3).counters.add(Counter::hints_delivered);
   EXPECT_FALSE(is_over_after(11s));
   EXPECT_TRUE(is_over_after(11s));
 }
 
 TEST(CheckReplacement, CountsNoNextOwnerAsACopy) {
   Moving cluster({n1, n3, n4});
-  cluster.replica(n4).counters["filled_percent"] = 100;
+  cluster.replica(n4).counters.set(Counter::filled_percent, 100);
   EXPECT_THAT(check_replacement(cluster.survey, n3).error().detail, HasSubstr("(missing: n2)"));
   EXPECT_TRUE(check_replacement(cluster.survey, n4).has_value()) << "the owners have all that it had";
 }

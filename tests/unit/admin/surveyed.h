@@ -54,9 +54,11 @@ struct Cluster {
     status.voters = voters;
     status.settled = settled;
     status.last = LogIndex(hold.last);
-    status.counters = {{"last_term", hold.last_term}, {"refounded", hold.refounded}, {"superseded", hold.superseded}};
-    if (hold.awaits_successor > 0) status.counters["awaits_successor"] = hold.awaits_successor;
-    status.counters["awaited_after_loss"] = hold.awaited_after_loss;
+    status.counters = {{Counter::last_term, hold.last_term},
+                       {Counter::refounded, hold.refounded},
+                       {Counter::superseded, hold.superseded}};
+    if (hold.awaits_successor > 0) status.counters.set(Counter::awaits_successor, hold.awaits_successor);
+    status.counters.set(Counter::awaited_after_loss, hold.awaited_after_loss);
     survey.groups.front().replicas[NodeId(hold.node)] = status;
   }
   // The node answers, and has heard of the newest map.

@@ -26,8 +26,8 @@ struct Owned : Cluster {
 
 TEST(Upkeep, CountsEachTombstoneOnceAndNamesWhoHoldsThemUp) {
   Owned cluster;
-  cluster.replica(n1).counters = {{"tombstones", 7}, {"horizon_ms", 5000}};
-  cluster.replica(n2).counters = {{"tombstones", 9}, {"horizon_ms", 3000}};
+  cluster.replica(n1).counters = {{Counter::tombstones, 7}, {Counter::horizon_ms, 5000}};
+  cluster.replica(n2).counters = {{Counter::tombstones, 9}, {Counter::horizon_ms, 3000}};
   for (const NodeId node : {n1, n2}) cluster.replica(node).holdups = {{.node = n3, .why = Holdup::Why::silent}};
   const Upkeep upkeep = cluster.upkeep();
   EXPECT_EQ(upkeep.tombstones, 9U);
@@ -35,7 +35,7 @@ TEST(Upkeep, CountsEachTombstoneOnceAndNamesWhoHoldsThemUp) {
   ASSERT_EQ(upkeep.holdups.size(), 1U);
   EXPECT_THAT(upkeep.holdups.at({n3, Holdup::Why::silent}), ElementsAre("bank/0"));
   EXPECT_THAT(upkeep.silent, ElementsAre(n3));
-  cluster.replica(n2).counters.clear();
+  cluster.replica(n2).counters = {};
   EXPECT_EQ(cluster.upkeep().purged_until, WallTime(5s)) << "n2 has nothing to purge";
 }
 
@@ -60,9 +60,13 @@ TEST(Upkeep, NamesTheOldestComparison) {
 
 Staleness some_stale() {
   Owned cluster;
-  cluster.replica(n1).counters = {
-      {"reads_sampled", 900}, {"reads_stale", 6}, {"stale_100ms", 4}, {"stale_1s", 2}, {"behind_1", 6}};
-  cluster.replica(n2).counters = {{"reads_sampled", 100}, {"reads_stale", 1}, {"stale_longer", 1}, {"behind_10", 1}};
+  cluster.replica(n1).counters = {{Counter::reads_sampled, 900},
+                                  {Counter::reads_stale, 6},
+                                  {Counter::stale_100ms, 4},
+                                  {Counter::stale_1s, 2},
+                                  {Counter::behind_1, 6}};
+  cluster.replica(n2).counters = {
+      {Counter::reads_sampled, 100}, {Counter::reads_stale, 1}, {Counter::stale_longer, 1}, {Counter::behind_10, 1}};
   return cluster.upkeep().staleness;
 }
 

@@ -18,7 +18,8 @@ void usual_pace(NodeId node, ap::Options& options) {
 }
 
 bool have_equal_counts(RepairingCluster& c) {
-  return c.counter(2, "keys") == c.counter(1, "keys") && c.counter(3, "keys") == c.counter(1, "keys");
+  return c.counter(2, Counter::keys) == c.counter(1, Counter::keys) &&
+         c.counter(3, Counter::keys) == c.counter(1, Counter::keys);
 }
 
 TEST(ApAntiEntropy, T36AHundredThousandKeysWithoutHintsCostLittleMoreThanTheirBytes) {
@@ -35,9 +36,9 @@ TEST(ApAntiEntropy, T36AHundredThousandKeysWithoutHintsCostLittleMoreThanTheirBy
   EXPECT_LT(to_seconds(c.now() - healed), allowed + 10);
   std::printf("equal after %.2f s; each of two owners lacked %llu bytes; %llu were sent\n",
               to_seconds(c.now() - healed), static_cast<unsigned long long>(bytes),
-              static_cast<unsigned long long>(c.total("compare_bytes")));
-  EXPECT_LT(c.total("compare_bytes"), 3 * bytes) << "for both owners together";
-  EXPECT_EQ(c.total("hints_delivered"), 0U);
+              static_cast<unsigned long long>(c.total(Counter::compare_bytes)));
+  EXPECT_LT(c.total(Counter::compare_bytes), 3 * bytes) << "for both owners together";
+  EXPECT_EQ(c.total(Counter::hints_delivered), 0U);
   EXPECT_TRUE(c.converged());
 }
 
@@ -48,12 +49,12 @@ TEST(ApAntiEntropy, T36OneKeyThatDiffersShipsOneValue) {
   c.split(nodes_of({1, 2}), nodes_of({3}));
   c.fill(1, 1, 1000, 'n');
   c.lose_hints(1);
-  const std::uint64_t before = c.total("compare_bytes");
+  const std::uint64_t before = c.total(Counter::compare_bytes);
   c.heal_and_see();
   c.run_for(milliseconds(500));
   EXPECT_TRUE(c.converged());
-  EXPECT_EQ(c.total("keys_fetched"), 1U);
-  EXPECT_LT(c.total("compare_bytes") - before, 8000U);
+  EXPECT_EQ(c.total(Counter::keys_fetched), 1U);
+  EXPECT_LT(c.total(Counter::compare_bytes) - before, 8000U);
   const auto compared = c.ap(3).status().comparisons;
   ASSERT_EQ(compared.size(), 2U);
   EXPECT_EQ(compared[0].keys_differed + compared[1].keys_differed, 1U);
@@ -63,10 +64,10 @@ TEST(ApAntiEntropy, EqualCopiesCostAFewSmallMessagesAndNoDisk) {
   RepairingCluster c;
   c.fill(1, 2000, 100);
   c.run_for(purge_time);
-  const std::uint64_t sent = c.counter(1, "compare_bytes"), rounds = c.counter(1, "comparisons");
+  const std::uint64_t sent = c.counter(1, Counter::compare_bytes), rounds = c.counter(1, Counter::comparisons);
   const std::size_t scans = c.at(1).store().scans(), batches = c.at(1).store().applied();
   c.run_for(seconds(20));
-  EXPECT_LT((c.counter(1, "compare_bytes") - sent) / (c.counter(1, "comparisons") - rounds), 150U);
+  EXPECT_LT((c.counter(1, Counter::compare_bytes) - sent) / (c.counter(1, Counter::comparisons) - rounds), 150U);
   EXPECT_EQ(c.at(1).store().scans(), scans);
   EXPECT_EQ(c.at(1).store().applied(), batches);
 }
@@ -81,7 +82,7 @@ TEST(ApAntiEntropy, T34AValueThatDiffersUnderTheSameKeyIsFoundOnBothSides) {
   c.lose_hints(3);
   c.heal_and_see();
   ASSERT_TRUE(c.rest_within(seconds(5)));
-  EXPECT_EQ(c.counter(3, "concurrent_losses"), 30U) << "what loses in a comparison goes to the ledger";
+  EXPECT_EQ(c.counter(3, Counter::concurrent_losses), 30U) << "what loses in a comparison goes to the ledger";
 }
 
 TEST(ApAntiEntropy, T34ACopyThatArrivesTwiceLeavesTheSumsEqual) {
@@ -107,8 +108,8 @@ TEST(ApAntiEntropy, T35NoPowerLossSeparatesTheSumsFromTheData) {
     MUST(c.restart(NodeId(1)));
   }
   c.run_for(seconds(70));
-  EXPECT_GE(c.counter(1, "scrubs"), 1U);
-  EXPECT_EQ(c.total("damaged_records"), 0U);
+  EXPECT_GE(c.counter(1, Counter::scrubs), 1U);
+  EXPECT_EQ(c.total(Counter::damaged_records), 0U);
   EXPECT_TRUE(c.converged());
 }
 
@@ -121,8 +122,8 @@ TEST(ApAntiEntropy, AStoreWithoutSumsAddsThemUpWhileItTakesWrites) {
   MUST(c.restart(NodeId(2)));
   c.fill(2, 4000, 10, 'n');
   c.run_for(seconds(70));
-  EXPECT_EQ(c.counter(2, "keys"), 4000U);
-  EXPECT_EQ(c.total("damaged_records"), 0U);
+  EXPECT_EQ(c.counter(2, Counter::keys), 4000U);
+  EXPECT_EQ(c.total(Counter::damaged_records), 0U);
   EXPECT_EQ(c.ap(2).status().comparisons.size(), 2U);
 }
 
@@ -136,12 +137,12 @@ TEST(ApAntiEntropy, T38AComparisonThatBreaksOffProvesNothing) {
   c.set_filter([&](NodeId, const Outgoing& message) { return is<wire::PullReply>(message) && ++pages > 3; });
   c.heal_and_see();
   c.run_for(3 * purge_time);
-  EXPECT_GT(c.counter(3, "keys"), 0U);
-  EXPECT_EQ(c.total("purged"), 0U);
+  EXPECT_GT(c.counter(3, Counter::keys), 0U);
+  EXPECT_EQ(c.total(Counter::purged), 0U);
   EXPECT_EQ(c.ap(1).status().holdups.back(), (Holdup{NodeId(3), Holdup::Why::comparing}));
   c.set_filter({});
   c.run_for(2 * purge_time);
-  EXPECT_EQ(c.total("keys") + c.total("tombstones"), 0U);
+  EXPECT_EQ(c.total(Counter::keys) + c.total(Counter::tombstones), 0U);
 }
 
 TEST(ApAntiEntropy, OnASlowLineNoPageIsSentTwiceAndWritesGetThrough) {
@@ -155,7 +156,7 @@ TEST(ApAntiEntropy, OnASlowLineNoPageIsSentTwiceAndWritesGetThrough) {
   c.must(1, put("small", "v"), Level::all);
   c.run_for(seconds(35));
   EXPECT_TRUE(c.converged());
-  EXPECT_LT(c.total("compare_bytes"), 300'000U);
+  EXPECT_LT(c.total(Counter::compare_bytes), 300'000U);
 }
 
 TEST(ApScrub, T37FindsWhatNobodyReadsAndMendsItFromTheOthers) {
@@ -165,7 +166,7 @@ TEST(ApScrub, T37FindsWhatNobodyReadsAndMendsItFromTheOthers) {
     c.run_for(purge_time);  // the record is below the horizon
     c.at(2).store().poke(env::Table::state_ap, c.disk_key("k"), damage);
     c.run_for(seconds(70));
-    EXPECT_EQ(c.counter(2, "damaged_records"), 1U);
+    EXPECT_EQ(c.counter(2, Counter::damaged_records), 1U);
     EXPECT_EQ(c.ap(2).status().role, ReplicaRole::owner);
     for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.must(node, get("k")).value, Bytes("good"));
   }
@@ -200,13 +201,13 @@ TEST(ApStaleness, AReadDuringASplitIsJudgedAfterItInTimeAndVersions) {
   c.must(3, get("k"));
   c.run_for(seconds(1));
   c.must(1, put("k", "after the read"));
-  EXPECT_EQ(c.counter(3, "reads_unchecked"), 1U);
+  EXPECT_EQ(c.counter(3, Counter::reads_unchecked), 1U);
   c.heal_and_see();
   c.run_for(seconds(3));
-  EXPECT_EQ(c.counter(3, "reads_sampled"), 2U);
-  EXPECT_EQ(c.counter(3, "reads_stale"), 1U);
-  EXPECT_EQ(c.counter(3, "stale_10s"), 1U);
-  EXPECT_EQ(c.counter(3, "behind_2"), 1U);
+  EXPECT_EQ(c.counter(3, Counter::reads_sampled), 2U);
+  EXPECT_EQ(c.counter(3, Counter::reads_stale), 1U);
+  EXPECT_EQ(c.counter(3, Counter::stale_10s), 1U);
+  EXPECT_EQ(c.counter(3, Counter::behind_2), 1U);
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ class ApCluster : public kit::ReplicaCluster {
   ApReplica& ap(std::uint32_t node) { return static_cast<ApReplica&>(at(node).replica()); }
   causal::Stamper& stamper(NodeId node) { return *stampers_->at(node); }
   std::uint64_t hints(std::uint32_t node) { return ap(node).status().hints; }
-  std::uint64_t counter(std::uint32_t node, const std::string& name) { return ap(node).status().counters.at(name); }
+  std::uint64_t counter(std::uint32_t node, Counter which) { return ap(node).status().counters.at(which); }
 
   std::map<std::string, causal::Envelope> contents(NodeId node) {
     std::map<std::string, causal::Envelope> all;

@@ -93,7 +93,8 @@ TEST_F(ApAtomic, TwoWritersAtOnceAreOrderedAlikeForEverybody) {
   const std::string later = read(3);
   for (const std::uint32_t n : {1U, 2U}) EXPECT_EQ(read(n), later) << n;
   ASSERT_TRUE(c.rest_within(seconds(5)));
-  EXPECT_EQ(c.counter(1, "concurrent_losses") + c.counter(2, "concurrent_losses") + c.counter(3, "concurrent_losses"),
+  EXPECT_EQ(c.counter(1, Counter::concurrent_losses) + c.counter(2, Counter::concurrent_losses) +
+                c.counter(3, Counter::concurrent_losses),
             0U)
       << "they have one order: nothing is lost";
 }

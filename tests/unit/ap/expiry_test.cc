@@ -158,9 +158,9 @@ TEST(ApExpiry, LargeValuesBecomeTombstonesLongBeforeThePurge) {
              at_level(put_for(key(i), std::string(static_cast<std::size_t>(i), 'v'), seconds(20)), Level::all));
     c.call(NodeId(1), at_level(put_for("later", std::string(1000, 'v'), seconds(1000)), Level::all));
     c.run_for(seconds(19));
-    EXPECT_EQ(c.counter(1, "tombstones"), 0U);
+    EXPECT_EQ(c.counter(1, Counter::tombstones), 0U);
     c.run_for(seconds(13));
-    EXPECT_EQ(c.counter(1, "tombstones"), 4U);
+    EXPECT_EQ(c.counter(1, Counter::tombstones), 4U);
     EXPECT_TRUE(c.contents(1).at(key(256)).payload.empty());
     EXPECT_TRUE(c.converged());
     const std::size_t scans = c.at(1).store().scans();
@@ -178,10 +178,10 @@ TEST(ApExpiry, NeitherALeapNorALoneWrongClockFreesAValue) {
   c.run_for(seconds(90));
   c.set_wall_offsets(std::chrono::hours(24));
   c.run_for(seconds(50));
-  for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.counter(node, "keys"), 1U);
+  for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.counter(node, Counter::keys), 1U);
   c.split(nodes_of({1}), nodes_of({2, 3}));
   c.run_for(seconds(200));
-  EXPECT_EQ(c.counter(1, "keys"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::keys), 1U);
 }
 
 TEST(ApExpiry, AnEndBeforeTheBeginningOfTimeIsNoPeersCopy) {

@@ -45,7 +45,7 @@ TEST_F(ApHedge, T22AValueThatDawdlesIsAskedOfASecondOwner) {
   EXPECT_EQ(reply->value, Bytes("new"));
   EXPECT_THAT(asked, testing::UnorderedElementsAre(NodeId(2), NodeId(3)));
   EXPECT_LT(c.now() - begun, milliseconds(50)) << "long before whoever is silent is asked again";
-  EXPECT_EQ(c.counter(1, "reads_hedged"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::reads_hedged), 1U);
 }
 
 TEST_F(ApHedge, WhoHasAnsweredIsNotHedged) {
@@ -53,7 +53,7 @@ TEST_F(ApHedge, WhoHasAnsweredIsNotHedged) {
   EXPECT_EQ(c.call(NodeId(1), at_level(get("k"), Level::all))->value, Bytes("new"));
   c.run_for(milliseconds(100));
   EXPECT_EQ(asked.size(), 1U);
-  EXPECT_EQ(c.counter(1, "reads_hedged"), 0U);
+  EXPECT_EQ(c.counter(1, Counter::reads_hedged), 0U);
 }
 
 // Only n2 has the value. Its first answer is lost, so the read asks n2 again.
@@ -74,7 +74,7 @@ TEST_F(ApHedge, AnAnswerOfTheSecondOwnerIsNotMeasured) {
   for (const std::uint32_t n : {2U, 3U}) c.set_delay(NodeId(n), NodeId(1), milliseconds(50));
   EXPECT_EQ(c.call(NodeId(1), at_level(get("k"), Level::all))->value, Bytes("new"));
   EXPECT_THAT(asked, testing::UnorderedElementsAre(NodeId(2), NodeId(3)));
-  EXPECT_EQ(c.counter(1, "reads_hedged"), 0U);
+  EXPECT_EQ(c.counter(1, Counter::reads_hedged), 0U);
   EXPECT_EQ(hedging.delay(), Hedging::delay_min);
 }
 

@@ -200,7 +200,7 @@ TEST(ApHints, LostMessagesOfADeliveryAreRepeated) {
   c.run_for(milliseconds(20));
   c.heal_and_see();
   c.set_drop_probability(0.02);
-  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "keys") == 500; }, seconds(60)));
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, Counter::keys) == 500; }, seconds(60)));
   c.set_drop_probability(0);
   EXPECT_TRUE(c.rest_within(seconds(10)));
   EXPECT_GT(c.at(1).recorder().marks().count("ap.delivery_stalled"), 0U);

@@ -139,7 +139,7 @@ TEST(ApHints, APassAfterARenewedMarkBringsOnlyWhatIsNew) {
   ASSERT_TRUE(c.run_until([&] { return offered > 300; }, seconds(1)));
   c.submit(NodeId(1), kit::with_budget(put(key(1000), "newer"), Duration(1)));
   ASSERT_TRUE(c.rest_within(seconds(5)));
-  EXPECT_GE(c.counter(1, "dirty_marks"), 1U);
+  EXPECT_GE(c.counter(1, Counter::dirty_marks), 1U);
   EXPECT_LT(offered, 1100U) << "1,000 keys once, and the new one";
 }
 
@@ -149,7 +149,7 @@ TEST(ApHints, AMarkMadeDuringADirtyPassAsksForAnotherPass) {
   for (int i = 0; i < 1000; ++i) c.submit(NodeId(1), put(key(i), "v"));
   c.run_for(milliseconds(20));
   c.heal_and_see();
-  const auto arrived = [&] { return c.counter(3, "keys"); };
+  const auto arrived = [&] { return c.counter(3, Counter::keys); };
   ASSERT_TRUE(c.run_until([&] { return arrived() > 300; }, seconds(1)));
   ASSERT_LT(arrived(), 900U);
   const std::string behind = c.contents(3).begin()->first;

@@ -38,12 +38,12 @@ TEST(ApPurge, ADeleteEndsAndTheKeyStartsAfreshWithoutALoss) {
   Request with_token = get("k");
   with_token.seen = c.must(1, del("k"), Level::all).version;
   c.run_for(quick_tuning.purge_after / 2);
-  EXPECT_EQ(c.total("tombstones"), 3U);
-  ASSERT_TRUE(c.run_until([&] { return c.total("purged") == 1; }, purge_time));
+  EXPECT_EQ(c.total(Counter::tombstones), 3U);
+  ASSERT_TRUE(c.run_until([&] { return c.total(Counter::purged) == 1; }, purge_time));
   const std::uint32_t first = c.contents(1).empty() ? 1 : c.contents(2).empty() ? 2 : 3;
   EXPECT_FALSE(c.must(first, with_token).found);
   c.must(first, put("k", "again"), Level::all);
-  EXPECT_EQ(c.total("concurrent_losses"), 0U);
+  EXPECT_EQ(c.total(Counter::concurrent_losses), 0U);
 }
 
 TEST(ApPurge, T32AnOwnerThatIsAwayHoldsItUpAndIsNamed) {
@@ -53,11 +53,11 @@ TEST(ApPurge, T32AnOwnerThatIsAwayHoldsItUpAndIsNamed) {
   c.must(1, del("k"), Level::majority);
   c.lose_hints(1);
   c.run_for(std::chrono::minutes(10));
-  EXPECT_EQ(c.total("purged"), 0U);
+  EXPECT_EQ(c.total(Counter::purged), 0U);
   EXPECT_EQ(c.ap(2).status().holdups, (Holdups{{NodeId(3), Holdup::Why::silent}}));
   c.heal_and_see();
   c.run_for(purge_time);
-  EXPECT_EQ(c.total("keys") + c.total("tombstones"), 0U);
+  EXPECT_EQ(c.total(Counter::keys) + c.total(Counter::tombstones), 0U);
   EXPECT_TRUE(c.ap(2).status().holdups.empty());
 }
 
@@ -71,8 +71,8 @@ TEST(ApPurge, T32AStandInThatKeepsAnOlderWriteHoldsItUp) {
   EXPECT_EQ(c.ap(1).status().holdups, (Holdups{{NodeId(4), Holdup::Why::keeps_writes}}));
   c.set_filter({});
   c.run_for(purge_time);
-  EXPECT_EQ(c.total("keys") + c.total("tombstones"), 0U);
-  EXPECT_GT(c.total("concurrent_losses"), 0U);
+  EXPECT_EQ(c.total(Counter::keys) + c.total(Counter::tombstones), 0U);
+  EXPECT_GT(c.total(Counter::concurrent_losses), 0U);
 }
 
 TEST(ApPurge, T32ACopyThatArrivesAfterThePurgeStaysDeleted) {
@@ -98,7 +98,7 @@ TEST(ApPurge, T32ANodeKeepsItsPromiseOverACrashAndAClockSetBack) {
            query->standing.horizon.bits() >= deleted.hlc;
   });
   c.run_for(purge_time);
-  ASSERT_EQ(c.total("purged"), 3U);
+  ASSERT_EQ(c.total(Counter::purged), 3U);
   c.crash(NodeId(4));
   c.set_wall_offset(NodeId(4), -std::chrono::hours(1));
   MUST(c.restart(NodeId(4)));
@@ -143,10 +143,10 @@ TEST(ApPurge, T33AnExpiredValueMakesNoDifferenceAndGoesEverywhere) {
   brief.operands.ensure().ttl = seconds(20);
   c.must(1, brief, Level::all);
   c.run_for(seconds(19));
-  EXPECT_EQ(c.total("keys"), 3U);
+  EXPECT_EQ(c.total(Counter::keys), 3U);
   c.run_for(2 * purge_time);
-  EXPECT_EQ(c.total("keys"), 0U);
-  EXPECT_EQ(c.total("keys_fetched"), 0U);
+  EXPECT_EQ(c.total(Counter::keys), 0U);
+  EXPECT_EQ(c.total(Counter::keys_fetched), 0U);
   EXPECT_EQ(c.at(1).store().size(env::Table::state_ap), 0U);
 }
 
@@ -161,7 +161,7 @@ TEST(ApPurge, ManyWritesAndDeletesLeaveOnlyTheLivingKeys) {
     deletes ? void(living.erase(key)) : void(living.insert(key));
     c.run_for(milliseconds(10));
   }
-  EXPECT_GT(c.total("purged"), 0U) << "it goes on under load";
+  EXPECT_GT(c.total(Counter::purged), 0U) << "it goes on under load";
   c.run_for(purge_time);
   for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.contents(node).size(), living.size());
 }
@@ -175,7 +175,7 @@ TEST(ApPurge, ARemovedElementStaysRemovedAfterAStandInHasWrittenItsKeyAgain) {
     const DiskImage image = image_of(c, 3);
     c.must(1, to_set(Verb::remove, {"x"}), Level::all);
     c.run_for(purge_time);
-    ASSERT_EQ(c.total("purged"), 3U);
+    ASSERT_EQ(c.total(Counter::purged), 3U);
     c.must(4, to_set(Verb::add, {"y"}), Level::any);
     c.run_for(seconds(1));
     if (is_offered) {

@@ -19,7 +19,7 @@ TEST(ApLedger, TheOldestGoWhenItIsFull) {
   for (int i = 0; i < 60; ++i) c.call(NodeId(2), put(key(i), std::string(500, 'w')));
   c.heal_and_see();
   ASSERT_TRUE(c.rest_within(seconds(5)));
-  EXPECT_EQ(c.counter(1, "concurrent_losses"), 60U);
+  EXPECT_EQ(c.counter(1, Counter::concurrent_losses), 60U);
   const auto kept = losses(c, 1);
   EXPECT_GT(kept.size(), 10U);
   EXPECT_LT(kept.size(), 16U) << "1.1 kB each";

@@ -27,7 +27,7 @@ TEST(ApLedger, T01BothVersionsOfAConcurrentLossAreKept) {
   }
   EXPECT_EQ(losses(c, 1).size(), 1U);
   EXPECT_EQ(losses(c, 1).front().seen_by, NodeId(1));
-  EXPECT_EQ(c.counter(1, "concurrent_losses"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::concurrent_losses), 1U);
   c.crash(NodeId(1), kit::TurnHarness::Crash::power_loss);
   ASSERT_TRUE(c.restart(NodeId(1)));
   EXPECT_EQ(losses(c, 1).size(), 1U) << "as durable as the copy that won";
@@ -179,7 +179,7 @@ TEST(ApLedger, T01ALossIsOnDiskBeforeItsBringerForgetsIt) {
   c.hold_disk(owner);
   c.heal_and_see();
   c.run_for(seconds(2));
-  EXPECT_GE(c.counter(owner.value(), "concurrent_losses"), 1U) << "it has come";
+  EXPECT_GE(c.counter(owner.value(), Counter::concurrent_losses), 1U) << "it has come";
   c.crash(owner, kit::TurnHarness::Crash::power_loss);
   c.release_disk(owner);
   ASSERT_TRUE(c.restart(owner));

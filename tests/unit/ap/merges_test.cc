@@ -34,7 +34,7 @@ TEST(ApSiblings, BothSidesOfASplitStayUntilAWriteHasSeenThem) {
   c.must(1, put("k", "tea"));
   c.must(3, replacing(put("k", "milk, eggs"), both), Level::all);
   EXPECT_EQ(c.values(1), (Texts{"tea", "milk, eggs"}));
-  EXPECT_EQ(c.total("concurrent_losses"), 0U);
+  EXPECT_EQ(c.total(Counter::concurrent_losses), 0U);
 }
 
 TEST(ApSiblings, T08WritersThatTakeTurnsLeaveOneSiblingEach) {
@@ -120,7 +120,7 @@ TEST(ApSiblings, T09AWriteAfterALostRecordIsNotTakenForOneThatWasSeen) {
   c.must(3, put("k", "before"), Level::all);
   c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), Bytes("rot"));
   EXPECT_EQ(c.call(NodeId(3), put("k", "too early"))->outcome, Outcome::not_done);
-  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "unreadable") == 0; }));
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, Counter::unreadable) == 0; }));
   split_off_n3(c);
   c.must(3, put("k", "after the damage"));
   c.crash(NodeId(3));
@@ -140,7 +140,7 @@ TEST(ApSiblings, T09ARepairFromAStaleCopyContinuesNoLife) {
   c.heal_and_see();
   c.split(nodes_of({2, 3}), nodes_of({1}));
   EXPECT_EQ(c.call(NodeId(3), put("k", "too early"))->outcome, Outcome::not_done);
-  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "unreadable") == 0; }));
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, Counter::unreadable) == 0; }));
   ASSERT_EQ(c.values(3), Texts{"first"});
   c.must(3, put("k", "third"));
   heal(c);
@@ -186,7 +186,7 @@ TEST(ApSiblings, WhatFitsIntoNoMessageGoesToTheLedger) {
   c.heal_and_see();
   c.run_for(seconds(5));
   for (const std::uint32_t node : {1U, 2U, 3U}) EXPECT_EQ(c.values(node).size(), 4U);
-  EXPECT_GE(c.total("concurrent_losses"), 2U);
+  EXPECT_GE(c.total(Counter::concurrent_losses), 2U);
 }
 
 TEST(ApSet, T14AnAddWinsOverARemoveThatHadNotSeenIt) {
@@ -227,7 +227,7 @@ TEST(ApSet, ACopyThatIsBehindAcknowledgesNoRemoveThatItCannotCarryOut) {
   c.must(1, to_set(Verb::add, {"milk"}), Level::all);
   c.run_for(purge_time);
   c.at(3).store().poke(env::Table::state_ap, c.disk_key("k"), std::nullopt);
-  ASSERT_TRUE(c.run_until([&] { return c.counter(3, "damaged_records") > 0; }, 2 * quick_tuning.scrub_every));
+  ASSERT_TRUE(c.run_until([&] { return c.counter(3, Counter::damaged_records) > 0; }, 2 * quick_tuning.scrub_every));
   EXPECT_EQ(c.call(NodeId(3), at_level(to_set(Verb::remove, {"milk"}), Level::majority))->code, Code::not_ready);
   c.run_for(purge_time);
   c.must(3, to_set(Verb::remove, {"milk"}), Level::majority);

@@ -104,7 +104,7 @@ TEST(ApMove, AnOwnerWantsALosingVersionOfAFormerOwnerEvenBelowTheHorizon) {
   RepairingCluster c;
   const Version winner = c.must(1, put("k", "eggs"), Level::all).version;
   c.run_for(purge_time);
-  ASSERT_GT(c.counter(1, "horizon_ms"), 0U);
+  ASSERT_GT(c.counter(1, Counter::horizon_ms), 0U);
   const causal::Stamp loser{.hlc = causal::Hlc(winner.hlc - 1), .dot = {NodeId(2), 1, 1}};
   wire::HintOffer offer{.token = 7, .items = {{.key = Bytes("k"), .stamp = loser}}};
   offer.is_parting = true;
@@ -141,7 +141,7 @@ TEST(ApMove, T42WritesDuringABrokenTransferArriveToo) {
   c.fill(1, 3000, 100);
   c.run_for(seconds(1));
   c.begin_move({1, 4, 3});
-  ASSERT_TRUE(c.run_until([&] { return c.counter(4, "filled_percent") > 30; }));
+  ASSERT_TRUE(c.run_until([&] { return c.counter(4, Counter::filled_percent) > 30; }));
   c.split(nodes_of({1, 2, 3}), nodes_of({4}));
   c.fill(1, 3000, 100, 'n');
   c.lose_hints(1);

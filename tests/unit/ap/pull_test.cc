@@ -63,8 +63,8 @@ class FarReplica : public RepairingCluster {
   // Runs until n3 says that it has all that another owner holds. Returns how long that took.
   Duration fill_under_reads() {
     const Time began = now();
-    const std::uint64_t compared = counter(3, "comparisons");
-    for (int step = 0; counter(3, "comparisons") == compared && now() < began + seconds(120); ++step) {
+    const std::uint64_t compared = counter(3, Counter::comparisons);
+    for (int step = 0; counter(3, Counter::comparisons) == compared && now() < began + seconds(120); ++step) {
       if (step % 30 == 0) {
         for (const std::uint32_t node : {1U, 2U, 3U}) must(node, kit::get("k"));
       }
@@ -79,8 +79,8 @@ TEST(ApPull, FetchesThousandsOfKeysASecondFromAnotherRegionWhileClientsRead) {
   c.fill(1, 20'000, 100);
   c.reconnect();
   EXPECT_LT(c.fill_under_reads(), seconds(5));
-  EXPECT_EQ(c.counter(3, "keys"), 20'000U);
-  EXPECT_LT(c.total("compare_bytes"), 20'000U * 200);
+  EXPECT_EQ(c.counter(3, Counter::keys), 20'000U);
+  EXPECT_LT(c.total(Counter::compare_bytes), 20'000U * 200);
 }
 
 TEST(ApPull, EndsOnlyWhenEveryStripeIsFetchedAlthoughPagesAreLost) {
@@ -112,8 +112,8 @@ TEST(ApPull, LeavesRoomForWritesOnASlowLineToAnotherRegion) {
     c.must(1, kit::put("small", "v"), Level::all);
     EXPECT_LT(c.now() - began, milliseconds(160 + 150)) << i;
   }
-  EXPECT_GT(c.counter(3, "keys"), 3'000U);  // one page per round trip brings 800
-  EXPECT_LT(c.counter(3, "keys"), 20'000U);
+  EXPECT_GT(c.counter(3, Counter::keys), 3'000U);  // one page per round trip brings 800
+  EXPECT_LT(c.counter(3, Counter::keys), 20'000U);
 }
 
 constexpr Tuning only_hints{.compare_every = {}, .scrub_every = {}};
@@ -123,7 +123,7 @@ TEST(ApFarHints, ThousandsArriveInASecond) {
   c.fill(1, 30'000, 100);
   c.reconnect_with_hints();
   EXPECT_LT(c.deliver_hints(), seconds(5));  // one page at a time takes 38 s
-  EXPECT_EQ(c.counter(3, "keys"), 30'000U);
+  EXPECT_EQ(c.counter(3, Counter::keys), 30'000U);
 }
 
 TEST(ApFarHints, AResyncIsAsFastAndReportsItsProgress) {
@@ -143,10 +143,10 @@ TEST(ApFarHints, AResyncIsAsFastAndReportsItsProgress) {
   std::set<std::uint64_t> percents;
   for (int step = 0; step < 60; ++step) {
     c.run_for(milliseconds(100));
-    percents.insert(counter(c.ap(1).status(), "resync_percent_n3"));
+    percents.insert(c.ap(1).status().counters.resync_percent(NodeId(3)).value_or(0));
   }
   EXPECT_EQ(c.ap(3).status().role, ReplicaRole::owner);
-  EXPECT_EQ(c.counter(3, "keys"), 20'000U);
+  EXPECT_EQ(c.counter(3, Counter::keys), 20'000U);
   EXPECT_TRUE(std::ranges::any_of(percents, [](std::uint64_t it) { return it > 20 && it < 90; }));
 }
 

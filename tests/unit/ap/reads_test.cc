@@ -66,7 +66,7 @@ TEST(ApReads, AgreeingOwnersNeedNoRepair) {
   c.call(NodeId(1), at_level(put("k", "v"), Level::all));
   const auto reply = c.call(NodeId(3), at_level(get("k"), Level::majority));
   EXPECT_EQ(reply->receipt.read_path, ReadPath::quorum);
-  EXPECT_EQ(c.counter(3, "repairs_sent"), 0U);
+  EXPECT_EQ(c.counter(3, Counter::repairs_sent), 0U);
 }
 
 TEST(ApReads, T15NoOlderValueIsReadAfterANewerOne) {
@@ -162,7 +162,7 @@ TEST(ApReads, T21ARepairThatCannotBeMadeLeavesTheAnswerAndSaysWhatHoldsIt) {
   EXPECT_EQ(degraded->receipt.reached, Level::one);
   EXPECT_EQ(degraded->receipt.acknowledged_by, std::vector<NodeId>{NodeId(1)});
   EXPECT_GE(c.now() - begun, milliseconds(500)) << "not before it has tried for as long as the client waits";
-  EXPECT_EQ(c.counter(1, "reads_degraded"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::reads_degraded), 1U);
   Request read = at_level(get("k"), Level::majority);
   read.write_back = false;
   const auto plain = c.call(NodeId(1), read);

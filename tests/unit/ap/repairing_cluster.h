@@ -83,12 +83,9 @@ class RepairingCluster : public ApCluster {
       store.poke(env::Table::hint, row.key, std::nullopt);
     MUST(restart(NodeId(node)));
   }
-  std::uint64_t total(const std::string& name) {
+  std::uint64_t total(Counter which) {
     std::uint64_t sum = 0;
-    for (const NodeId node : nodes()) {
-      const auto counters = ap(node.value()).status().counters;
-      sum += counters.contains(name) ? counters.at(name) : 0;
-    }
+    for (const NodeId node : nodes()) sum += ap(node.value()).status()[which];
     return sum;
   }
   std::string disk_key(std::string_view key) const { return wire::ap_data_key(partition(), Generation(1), key); }

@@ -63,7 +63,7 @@ TEST(ApReplica, T37ACorruptCopyIsNeverSpreadAndComesBackFromTheOthers) {
   c.at(1).store().poke(env::Table::state_ap, data_key(c, "k"), Bytes("rot"));
   EXPECT_EQ(c.call(NodeId(1), get("k"))->value, Bytes("good"));
   EXPECT_EQ(c.ap(1).status().role, ReplicaRole::catching_up);
-  EXPECT_EQ(c.counter(1, "damaged_records"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::damaged_records), 1U);
   c.run_for(seconds(2));
   EXPECT_EQ(c.ap(1).status().role, ReplicaRole::owner);
   EXPECT_TRUE(c.rested());
@@ -93,7 +93,7 @@ TEST(ApReplica, GarbageFromAPeerIsDroppedAndCounted) {
     c.at(1).receive(NodeId(2), env::Lane::data, Bytes(bytes));
   }
   EXPECT_TRUE(c.at(1).running());
-  EXPECT_GT(c.counter(1, "messages_dropped"), 1000U);
+  EXPECT_GT(c.counter(1, Counter::messages_dropped), 1000U);
   EXPECT_TRUE(c.contents(1).empty());
 }
 
@@ -130,7 +130,7 @@ TEST(ApReplica, ImplausibleCopiesAreDropped) {
   wire::HintOffer offer{.token = 1, .items = {}};
   offer.items.push_back({.key = "k", .stamp = no_room.envelope.stamp});
   receive(c, NodeId(2), offer);
-  EXPECT_EQ(c.counter(1, "messages_dropped"), 21U);
+  EXPECT_EQ(c.counter(1, Counter::messages_dropped), 21U);
   EXPECT_TRUE(c.contents(1).empty());
   receive(c, NodeId(2), good);
   EXPECT_EQ(c.contents(1).size(), 1U);
@@ -145,7 +145,7 @@ TEST(ApReplica, AStampFromTheEndOfTimeIsDropped) {
   last.envelope.stamp.hlc = causal::Hlc(~std::uint64_t{0} >> 1);
   receive(c, NodeId(2), last);
   EXPECT_TRUE(c.contents(1).empty());
-  EXPECT_EQ(c.counter(1, "messages_dropped"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::messages_dropped), 1U);
   // Before the year 2500.
   last.envelope.stamp.hlc = causal::Hlc::from_wall(WallTime(std::chrono::hours(24 * 365 * 500)));
   receive(c, NodeId(2), last);
@@ -157,14 +157,14 @@ TEST(ApReplica, WhatIsNoOwnersIsDropped) {
   ApCluster c;
   receive(c, NodeId(9), copy_of(c, "k", "v"));
   EXPECT_TRUE(c.contents(1).empty());
-  EXPECT_EQ(c.counter(1, "messages_dropped"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::messages_dropped), 1U);
 }
 
 TEST(ApReplica, T03AForegroundCopyFromTheFarFutureIsRefusedAndARepairIsTaken) {
   ApCluster c;
   receive(c, NodeId(2), copy_of(c, "k", "v", seconds(60)));
   EXPECT_TRUE(c.contents(1).empty());
-  EXPECT_EQ(c.counter(1, "clock_skew_refused"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::clock_skew_refused), 1U);
   auto repair = copy_of(c, "k", "v", seconds(60));
   repair.reason = wire::StoreReason::repair;
   receive(c, NodeId(2), repair);
@@ -307,7 +307,7 @@ TEST(ApReplica, StatusTellsWhatItIsAndWhatItOwes) {
   c.split(nodes_of({1}), nodes_of({2, 3}));
   c.call(NodeId(1), put("k", "v"));
   EXPECT_EQ(c.ap(1).status().hints, 2U);
-  EXPECT_EQ(c.counter(1, "hints_made"), 2U);
+  EXPECT_EQ(c.counter(1, Counter::hints_made), 2U);
 }
 
 }  // namespace

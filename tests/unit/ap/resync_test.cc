@@ -188,11 +188,11 @@ TEST(ApAcceptedLoss, T68TheStatusCountsTheOwnersThatAreAwaited) {
   ApCluster c;
   c.crash(NodeId(3));
   for (const std::uint32_t n : {1U, 2U}) c.observe(NodeId(n), nodes_of({1, 2}));
-  EXPECT_EQ(c.counter(1, "awaited_after_loss"), 0U);
+  EXPECT_EQ(c.counter(1, Counter::awaited_after_loss), 0U);
   c.take_ownership(NodeId(3));
-  EXPECT_EQ(c.counter(1, "awaited_after_loss"), 1U);
+  EXPECT_EQ(c.counter(1, Counter::awaited_after_loss), 1U);
   c.run_for(seconds(5));
-  EXPECT_EQ(c.counter(1, "awaited_after_loss"), 0U);
+  EXPECT_EQ(c.counter(1, Counter::awaited_after_loss), 0U);
 }
 
 // Three of five owners acknowledged the write, and only one of them is left. Until the resync is

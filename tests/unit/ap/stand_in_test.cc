@@ -143,7 +143,7 @@ TEST_F(ApStandIn, WhatItKeepsPastItsBoundComesHomeToo) {
   c.split(owners, strangers);
   for (std::uint64_t i = 0; i < hints_max + 50; ++i)
     ASSERT_EQ(write(s1, fmt::format("k{}", i), "v", Level::any).outcome, Outcome::done);
-  EXPECT_EQ(c.counter(s1.value(), "dirty_marks"), 3U);
+  EXPECT_EQ(c.counter(s1.value(), Counter::dirty_marks), 3U);
   c.heal_and_see();
   EXPECT_TRUE(c.run_until([&] { return is_empty(); }, seconds(60)));
   for (const NodeId owner : owners) EXPECT_EQ(c.contents(owner).size(), hints_max + 50);
@@ -220,7 +220,7 @@ TEST_F(ApStandIn, WhatWasWrittenMeanwhileWinsWhereItIsLaterAndTheLoserIsInALedge
   c.heal_and_see();
   EXPECT_TRUE(comes_home("k", "late"));
   std::uint64_t losses = 0;
-  for (const NodeId node : c.nodes()) losses += c.counter(node.value(), "concurrent_losses");
+  for (const NodeId node : c.nodes()) losses += c.counter(node.value(), Counter::concurrent_losses);
   EXPECT_GE(losses, 1U);
 }
 
@@ -239,7 +239,7 @@ TEST_F(ApStandIn, ACopyThatIsRefusedIsOwedUntilItIsInALedger) {
   for (const NodeId owner : owners) c.at(owner).store().set_pressure(env::Pressure::none);
   EXPECT_TRUE(comes_home("k", "won"));
   std::uint64_t told = 0;
-  for (const NodeId owner : owners) told += c.counter(owner.value(), "concurrent_losses");
+  for (const NodeId owner : owners) told += c.counter(owner.value(), Counter::concurrent_losses);
   EXPECT_GE(told, 1U);
 }
 
@@ -255,7 +255,7 @@ TEST_F(ApStandIn, DropsHintsAndResyncsThatAreMeantForAnOwner) {
   }
   c.run_for(milliseconds(50));
   EXPECT_TRUE(c.contents(s1).empty());
-  EXPECT_EQ(c.counter(s1.value(), "messages_dropped"), 2U);
+  EXPECT_EQ(c.counter(s1.value(), Counter::messages_dropped), 2U);
 }
 
 TEST_F(ApStandIn, AnAtomicKeyspaceRefusesAnyByName) {

@@ -39,7 +39,7 @@ TEST_F(ApWallClock, ALaterWriteLosesToAClockThatIsAheadAndIsInTheLedger) {
   EXPECT_TRUE(late.receipt.superseded);
   EXPECT_EQ(late.receipt.superseded_by.dot_node, NodeId(2));
   for (const NodeId node : c.nodes()) EXPECT_EQ(c.contents(node).at("k").payload, Bytes("early"));
-  EXPECT_GE(c.counter(1, "concurrent_losses"), 1U);
+  EXPECT_GE(c.counter(1, Counter::concurrent_losses), 1U);
 }
 
 TEST_F(ApWallClock, PromisesNoWriteThatStandsAboveWhatItsClientHasSeen) {

@@ -90,7 +90,7 @@ TEST(ApTokens, WhatNobodyInReachHoldsIsRefusedSoonAndSaysWhatWasFound) {
     EXPECT_EQ(reply->version, old->version);
     for (const Version& version : {seen, old->version})
       EXPECT_NE(reply->why.find(token_text(version)), std::string::npos) << reply->why;
-    EXPECT_EQ(c.counter(2, "tokens_not_met"), 1U);
+    EXPECT_EQ(c.counter(2, Counter::tokens_not_met), 1U);
     EXPECT_EQ(c.ap(2).status().pending, 0U);
   }
 }
@@ -181,7 +181,7 @@ TEST(ApTokens, T05AWriteStandsAboveWhatItsClientHasReadElsewhere) {
     for (const NodeId node : c.nodes())
       EXPECT_EQ(c.contents(node).at("k").payload, Bytes(with_token ? "written" : "read"));
     std::uint64_t losses = 0;
-    for (std::uint32_t n = 1; n <= 3; ++n) losses += c.counter(n, "concurrent_losses");
+    for (std::uint32_t n = 1; n <= 3; ++n) losses += c.counter(n, Counter::concurrent_losses);
     EXPECT_EQ(losses == 0, with_token) << "its writer had seen what it overwrote";
   }
 }

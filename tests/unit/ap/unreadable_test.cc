@@ -59,13 +59,13 @@ TEST(ApUnreadable, ARecordThatAllOwnersRejectIsAnErrorAndComesBack) {
   c.expect_errors();
   c.run_for(quick_tuning.scrub_every);
   c.restart_all();
-  EXPECT_EQ(c.total("unreadable_last_copies"), 3U);
+  EXPECT_EQ(c.total(Counter::unreadable_last_copies), 3U);
   c.expect_errors();
   EXPECT_EQ(c.must(2, get("other"), Level::all).value, Bytes("v"));
   c.correct_the_decoder();
   EXPECT_EQ(c.must(2, get("k"), Level::all).value, Bytes("precious"));
-  EXPECT_EQ(c.total("unreadable"), 0U);
-  EXPECT_EQ(c.total("keys"), 6U);
+  EXPECT_EQ(c.total(Counter::unreadable), 0U);
+  EXPECT_EQ(c.total(Counter::keys), 6U);
 }
 
 TEST(ApUnreadable, CanBeOverwrittenOrDeleted) {
@@ -107,7 +107,7 @@ TEST(ApUnreadable, ADeleteCountsOnAnOwnerThatHasNotHeardFromAllOthers) {
   c.reject({1, 2, 3});
   c.split(nodes_of({2}), nodes_of({3}));
   c.call(NodeId(1), get("k"));
-  ASSERT_TRUE(c.run_until([&] { return c.total("unreadable_last_copies") == 1; }));
+  ASSERT_TRUE(c.run_until([&] { return c.total(Counter::unreadable_last_copies) == 1; }));
   c.must(1, del("k"), Level::all);
   c.heal_and_see();
   c.correct_the_decoder();
@@ -165,9 +165,9 @@ TEST(ApUnreadable, AChangeThroughAnOwnerWithoutTheRecordIsNoDelete) {
     c.must(1, precious, Level::majority);
     c.reject({1, 2});
     c.heal_and_see();
-    ASSERT_TRUE(c.run_until([&] { return c.total("unreadable_last_copies") == 2; }));
+    ASSERT_TRUE(c.run_until([&] { return c.total(Counter::unreadable_last_copies) == 2; }));
     c.must(3, change, Level::one);
-    ASSERT_TRUE(c.run_until([&] { return c.total("unreadable") == 0; }));
+    ASSERT_TRUE(c.run_until([&] { return c.total(Counter::unreadable) == 0; }));
     c.correct_the_decoder();
     if (merge == Merge::counter) {
       EXPECT_EQ(c.must(3, get("k"), Level::all).value, Bytes("10"));
@@ -185,7 +185,7 @@ TEST(ApUnreadable, TheOnlyCopyOfAWriteWaitsOnAnOwnerOrAFallback) {
     c.reject({node});
     c.heal_and_see();
     c.restart_all();
-    EXPECT_EQ(c.counter(node, "unreadable_last_copies"), 1U);
+    EXPECT_EQ(c.counter(node, Counter::unreadable_last_copies), 1U);
     c.correct_the_decoder();
     EXPECT_EQ(c.values(2), std::vector<std::string>{"milk"}) << node;
     EXPECT_TRUE(c.contents(4).empty());
@@ -227,7 +227,7 @@ TEST(ApUnreadable, AVersionThatAnOlderCopyHasReplacedComesBack) {
   c.reject({1, 2});
   c.heal_and_see();
   c.run_for(purge_time);
-  ASSERT_EQ(c.total("unreadable"), 0U);
+  ASSERT_EQ(c.total(Counter::unreadable), 0U);
   c.correct_the_decoder();
   EXPECT_EQ(c.must(3, get("k")).value, Bytes("new"));
 }
@@ -235,13 +235,13 @@ TEST(ApUnreadable, AVersionThatAnOlderCopyHasReplacedComesBack) {
 TEST(ApUnreadable, ATombstoneThatTheOthersHavePurgedIsLetGo) {
   Cluster c;
   c.must(1, del("k"), Level::all);
-  ASSERT_TRUE(c.run_until([&] { return c.total("tombstones") == 1; }));
+  ASSERT_TRUE(c.run_until([&] { return c.total(Counter::tombstones) == 1; }));
   for (const std::uint32_t node : {1U, 2U, 3U}) {
-    if (c.counter(node, "tombstones") > 0)
+    if (c.counter(node, Counter::tombstones) > 0)
       kit::reject_record(c.at(node).store(), env::Table::state_ap, c.disk_key("k"));
   }
   c.run_for(purge_time);
-  EXPECT_EQ(c.total("damaged_records"), 1U);
+  EXPECT_EQ(c.total(Counter::damaged_records), 1U);
   EXPECT_FALSE(c.must(1, get("k"), Level::all).found);
 }
 
@@ -313,7 +313,7 @@ TEST(ApUnreadable, OwnersThatAllRejectARecordStillCatchUp) {
   c.run_for(quick_tuning.scrub_every);
   for (int i = 1; i <= 3; ++i) c.drop_block(static_cast<std::uint32_t>(i), key(i));
   c.restart_all();
-  EXPECT_EQ(c.total("unreadable"), 3U);
+  EXPECT_EQ(c.total(Counter::unreadable), 3U);
   EXPECT_EQ(c.must(1, get(key(1)), Level::all).value, Bytes("v"));
 }
 
@@ -325,10 +325,10 @@ TEST(ApUnreadable, MoreRecordsThanMarksAreAllRepaired) {
   c.split(nodes_of({1}), nodes_of({2, 3}));
   for (const auto& [name, version] : all) kit::reject_record(c.at(1).store(), env::Table::state_ap, c.disk_key(name));
   c.run_for(purge_time);
-  EXPECT_EQ(c.counter(1, "unreadable"), Damage::marks_max);
+  EXPECT_EQ(c.counter(1, Counter::unreadable), Damage::marks_max);
   c.heal_and_see();
   c.run_for(purge_time);
-  ASSERT_EQ(c.counter(1, "unreadable"), 0U);
+  ASSERT_EQ(c.counter(1, Counter::unreadable), 0U);
   EXPECT_TRUE(c.contents(1) == all);
 }
 
@@ -348,8 +348,8 @@ TEST(ApGaps, InDifferentPlacesAreFilledAndClosed) {
   c.run_for(purge_time);
   for (int i = 1; i <= 3; ++i) c.drop_block(static_cast<std::uint32_t>(i), key(i));
   c.restart_all();
-  EXPECT_EQ(c.total("gaps"), 0U);
-  EXPECT_EQ(c.total("keys"), 9U);
+  EXPECT_EQ(c.total(Counter::gaps), 0U);
+  EXPECT_EQ(c.total(Counter::keys), 9U);
 }
 
 // The new owner catches up first and purges a tombstone, so its sums differ from the others'.
@@ -365,7 +365,7 @@ TEST(ApGaps, OwnersThatAreAllBehindCatchUpDuringAMove) {
   c.begin_move({1, 2, 4});
   c.restart_all();
   ASSERT_EQ(c.ap(1).status().role, ReplicaRole::catching_up);
-  ASSERT_EQ(c.total("tombstones"), 3U);
+  ASSERT_EQ(c.total(Counter::tombstones), 3U);
   c.set_filter({});
   c.finish_move();
   EXPECT_EQ(c.must(4, get("k"), Level::all).value, Bytes("v"));

@@ -78,7 +78,7 @@ TEST(ApWrites, T02WhatASkewedNodeStampedBeforeItKnewDragsNoClockAlong) {
   const auto majority = c.call(NodeId(1), at_level(put("k", "fast"), Level::majority));
   EXPECT_EQ(majority->code, Code::level_missed);
   EXPECT_EQ(majority->outcome, Outcome::unknown);
-  EXPECT_EQ(c.counter(2, "clock_skew_refused"), 1U);
+  EXPECT_EQ(c.counter(2, Counter::clock_skew_refused), 1U);
   EXPECT_LT(c.stamper(NodeId(2)).latest().wall(), c.at(2).now().wall + seconds(1)) << "nobody's clock is dragged along";
   EXPECT_EQ(c.call(NodeId(1), put("k", "fast again"))->outcome, Outcome::done);
   // Owners accept hints with any stamp: if they refused them, their copies would differ for ever.

@@ -48,7 +48,7 @@ TEST(ApWrites, CopiesReachEveryOwner) {
   ASSERT_TRUE(c.call(NodeId(2), put("k", "v")));
   ASSERT_TRUE(c.rest_within(milliseconds(100)));
   EXPECT_EQ(c.contents(5).at("k").payload, Bytes("v"));
-  EXPECT_EQ(c.counter(2, "hints_made"), 0U);
+  EXPECT_EQ(c.counter(2, Counter::hints_made), 0U);
 }
 
 TEST(ApWrites, OnePutWritesItsRecordAndTheSumOfItsLeaf) {

@@ -23,7 +23,7 @@ TEST(AdminClient, AsksForIdentityStatusAndState) {
             (topology::ClockSkew{.ahead = std::chrono::milliseconds(-750), .of = {NodeId(2), NodeId(3)}}));
   EXPECT_EQ(status.status.map_age, seconds(12));
   EXPECT_EQ(status.status.reachable_age, milliseconds(250));
-  EXPECT_EQ(status.status.counters.at("rounds"), 42U);
+  EXPECT_EQ(status.status.counters.at(NodeCounter::rounds), 42U);
   ASSERT_EQ(status.status.replicas.size(), 1U);
   EXPECT_EQ(status.status.replicas[0].role, ReplicaRole::leader);
   EXPECT_EQ(status.status.replicas[0].term, Term(9));

@@ -231,7 +231,7 @@ class MapAdmin final : public Admin {
     status.reachable_age = milliseconds(250);
     status.reachable = {NodeId(1), NodeId(3)};
     status.clock_skew = topology::ClockSkew{.ahead = std::chrono::milliseconds(-750), .of = {NodeId(2), NodeId(3)}};
-    status.counters["rounds"] = 42;
+    status.counters.set(NodeCounter::rounds, 42);
     ReplicaStatus replica;
     replica.partition = PartitionId(2);
     replica.role = ReplicaRole::leader;

@@ -180,8 +180,9 @@ std::map<std::string, std::uint64_t> costs_in(const experiment::Experiment& less
     if (scene.shows("lost")) costs[keyspace + " lost"] = totals[Mark::lost];
   }
   for (const NodeId node : scene.desk.situation.nodes) {
-    if (scene.shows("hints")) costs["hints"] += counter(*scene.replica("carts", node), "hints_made");
-    if (lesson.name == "lesson-repair") costs["repairs"] += counter(*scene.replica("carts", node), "repairs_sent");
+    if (scene.shows("hints")) costs["hints"] += scene.replica("carts", node)->counters[Counter::hints_made];
+    if (lesson.name == "lesson-repair")
+      costs["repairs"] += scene.replica("carts", node)->counters[Counter::repairs_sent];
   }
   if (scene.shows("leader")) costs["elections"] = term_of(struck) - term_of(first);
   return costs;

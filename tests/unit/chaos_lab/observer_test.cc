@@ -201,7 +201,7 @@ TEST_F(LabObserver, AWrongClockHidesNoRowOfALostWriteLog) {
   replica.mode = Mode::ap, replica.role = ReplicaRole::owner;
   const auto lose = [&](int rows, Duration clock_error) {
     for (int i = 0; i < rows; ++i) log.insert((store.now += 1001us) + clock_error);
-    replica.counters["concurrent_losses"] = log.size();
+    replica.counters.set(Counter::concurrent_losses, log.size());
     rows_read = 0;
     reader.look(statuses, store.now);
   };
@@ -279,7 +279,8 @@ TEST(LabLossLogs, ReadsOnlyAfterANewLossAndOnlyFromTheLastPage) {
   Rng rng(1);
   for (int look = 0; look < 200; ++look) {
     const std::size_t added = rng.chance(0.5) ? rng.below(25) : 0;
-    counters["concurrent_losses"] = rows += added;
+    rows += added;
+    counters.set(Counter::concurrent_losses, rows);
     rows_read = 0;
     ASSERT_TRUE(logs.catch_up(scene));
     ASSERT_EQ(seen.size(), rows);

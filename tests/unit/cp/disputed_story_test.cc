@@ -92,7 +92,7 @@ TEST_F(Disputed, TheStateIsGivenToNobody) {
   group.run_for(20s);
   EXPECT_EQ(group.replica(judge).status().role, ReplicaRole::repair);
   EXPECT_TRUE(is_disputed(leader) && is_disputed(odd));
-  EXPECT_EQ(counter(leader, "snapshots_sent") + counter(odd, "snapshots_sent"), 0U);
+  EXPECT_EQ(counter(leader, Counter::snapshots_sent) + counter(odd, Counter::snapshots_sent), 0U);
 }
 
 // The leader learns of the difference when a part of its state has already left for the judge. If
@@ -132,7 +132,7 @@ TEST_F(Disputed, ARestartOfBothSettlesNothing) {
   group.run_for(20s);
   EXPECT_TRUE(is_disputed(leader) && is_disputed(odd));
   EXPECT_EQ(group.replica(judge).status().role, ReplicaRole::repair);
-  EXPECT_EQ(counter(leader, "snapshots_sent") + counter(odd, "snapshots_sent"), 0U);
+  EXPECT_EQ(counter(leader, Counter::snapshots_sent) + counter(odd, Counter::snapshots_sent), 0U);
 }
 
 // After a dispute is settled, a restart must not revive it.

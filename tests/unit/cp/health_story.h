@@ -27,7 +27,7 @@ class HealthStory : public ::testing::Test {
           << i;
   }
   kit::MapStore& store(NodeId node) { return group.at(node).store(); }
-  std::uint64_t counter(NodeId node, const std::string& name) { return group.replica(node).status().counters.at(name); }
+  std::uint64_t counter(NodeId node, Counter which) { return group.replica(node).status().counters.at(which); }
   Space space(NodeId node) { return MUST(find_space(group.partition(), store(node))); }
   // Makes the state differ from the log: changes the rolling hash in the applied record.
   void change_hash(NodeId node, std::uint64_t by = 1) {
@@ -43,7 +43,7 @@ class HealthStory : public ::testing::Test {
     store(node).poke(env::Table::state_cp, wire::cp_data_key(group.partition(), space(node).generation, key),
                      Bytes("\x7f???"));
   }
-  bool is_healed(NodeId node) { return counter(node, "healed") == 1; }
+  bool is_healed(NodeId node) { return counter(node, Counter::healed) == 1; }
   void expect_same_state() {
     group.expect_convergence();
     for (const NodeId n : group.all()) {

@@ -17,8 +17,8 @@ TEST_F(Health, AgreementIsNoticedAndNothingHappens) {
   group.expect_convergence();
   for (const NodeId n : group.all()) {
     EXPECT_FALSE(group.at(n).recorder().marks().contains("cp.state_differs"));
-    EXPECT_EQ(counter(n, "snapshots_installed"), 0U);
-    EXPECT_EQ(counter(n, "malformed_commands"), 0U);
+    EXPECT_EQ(counter(n, Counter::snapshots_installed), 0U);
+    EXPECT_EQ(counter(n, Counter::malformed_commands), 0U);
   }
 }
 
@@ -316,7 +316,7 @@ TEST_F(Health, AReplicaIsRestoredAFewTimesOnly) {
   for (std::uint64_t i = 1; i <= 3; ++i) {
     damage_value(damaged, "k7");
     group.submit(damaged, kit::with_level(get("k7"), Level::one));
-    ASSERT_TRUE(group.run_until([&] { return counter(damaged, "healed") == i; })) << i;
+    ASSERT_TRUE(group.run_until([&] { return counter(damaged, Counter::healed) == i; })) << i;
   }
   damage_value(damaged, "k7");
   group.submit(damaged, kit::with_level(get("k7"), Level::one));

@@ -131,7 +131,7 @@ TEST(QuorumRecoveryOfALaterKeyspace, CountsFromItsEra) {
     return std::unique_ptr<Replica>(TRY(CpReplica::create(options, turn)));
   });
   MUST(harness.start());
-  EXPECT_EQ(harness.replica().status().counters.at("revision"), 5 * recovery_stride);
+  EXPECT_EQ(harness.replica().status().counters.at(Counter::revision), 5 * recovery_stride);
 }
 
 }  // namespace

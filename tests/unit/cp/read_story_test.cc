@@ -52,12 +52,12 @@ TEST(CpReads, ARoundOfReadsAsksOnce) {
   Group group;
   const NodeId leader = group.elect();
   for (const NodeId n : {leader, group.follower_of(leader)}) {
-    const auto before = group.replica(n).status().counters.at("read_rounds");
+    const auto before = group.replica(n).status().counters.at(Counter::read_rounds);
     std::vector<Request> round;
     for (int i = 0; i < 50; ++i) round.push_back(get("k"));
     const auto ids = group.submit(n, std::move(round));
     for (const RequestId id : ids) EXPECT_TRUE(wait(group, n, id).has_value());
-    EXPECT_EQ(group.replica(n).status().counters.at("read_rounds") - before, 1U);
+    EXPECT_EQ(group.replica(n).status().counters.at(Counter::read_rounds) - before, 1U);
   }
 }
 

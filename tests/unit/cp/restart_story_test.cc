@@ -291,7 +291,7 @@ TEST(CpReplica, GarbageFromAPeerIsDroppedAndCounted) {
   }
   // A well-formed message that a peer must not send.
   group.at(leader).receive(NodeId(2), env::Lane::data, wire::encode_message(wire::MapPull{.epoch = MapEpoch(1)}));
-  EXPECT_GE(group.replica(leader).status().counters.at("messages_dropped"), 400U);
+  EXPECT_GE(group.replica(leader).status().counters.at(Counter::messages_dropped), 400U);
   EXPECT_EQ(group.write(put("k", "v")).outcome, Outcome::done);
 }
 

@@ -30,7 +30,7 @@ TEST_F(Snapshots, TheReceiverNeverOwesItsDiskMuch) {
   EXPECT_LE(bytes, small_logs().snapshot.ahead_bytes_max() + 100U);
   group.release_disk(away);
   expect_caught_up(away);
-  EXPECT_EQ(counter(away, "snapshots_installed"), 1U);
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 1U);
   EXPECT_GT(bytes, 1000U);
 }
 
@@ -77,7 +77,7 @@ TEST_F(Snapshots, NothingOfTheLogThatItReplacesComesBack) {
   deep.rejoin();
   deep.elect();
   deep.expect_convergence();
-  ASSERT_EQ(deep.replica(old_leader).status().counters.at("snapshots_installed"), 1U);
+  ASSERT_EQ(deep.replica(old_leader).status().counters.at(Counter::snapshots_installed), 1U);
   ASSERT_LT(deep.replica(old_leader).status().last, long_end);
   deep.crash(old_leader, Crash::kill);
   MUST(deep.restart(old_leader));
@@ -102,7 +102,7 @@ TEST_F(Snapshots, TheReceiverMayDieBetweenAnyTwoBatches) {
       const std::size_t before = fresh.at(away).store().applied();
       more = fresh.run_until([&] { return fresh.at(away).store().applied() >= before + batches; }, 3s);
       if (!more) {
-        ASSERT_EQ(fresh.replica(away).status().counters.at("snapshots_installed"), 1U);
+        ASSERT_EQ(fresh.replica(away).status().counters.at(Counter::snapshots_installed), 1U);
         // The chunks, the switch to the new state, the log behind it, and the removal of the old
         // state.
         ASSERT_GT(batches, 6U);
@@ -154,7 +154,7 @@ class AroundACompaction {
     return options;
   }
   kit::MapStore& store() { return group_.at(self).store(); }
-  std::uint64_t done() { return group_.replica(self).status().counters.at("compactions"); }
+  std::uint64_t done() { return group_.replica(self).status().counters.at(Counter::compactions); }
   std::string floor() {
     const auto record = MUST(store().get(env::Table::meta, wire::partition_meta_key(group_.partition(), "floor")));
     return record ? record->to_string() : "";
@@ -203,9 +203,9 @@ TEST_F(Snapshots, AReceiverTakesNoStateForWhichItHasNoRoom) {
   group.at(away).store().set_space({.free_bytes = 1100, .reserve_bytes = 1000});
   MUST(group.restart(away));
   group.run_for(5s);
-  EXPECT_EQ(counter(away, "snapshots_installed"), 0U);
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 0U);
   EXPECT_EQ(leftovers(away), 0U);
-  EXPECT_LE(counter(group.elect(), "snapshots_sent"), 10U) << "it asks once a second";
+  EXPECT_LE(counter(group.elect(), Counter::snapshots_sent), 10U) << "it asks once a second";
   group.at(away).store().set_space({.free_bytes = 100'000, .reserve_bytes = 1000});
   expect_caught_up(away);
 }
@@ -218,7 +218,7 @@ TEST_F(Snapshots, ADiskThatFillsMeanwhileIsFreedOfWhatHasCome) {
   EXPECT_TRUE(group.run_until([&] { return leftovers(away) == 0; }, 1s));
   group.at(away).store().set_space({});
   group.run_for(50s);
-  EXPECT_EQ(counter(away, "snapshots_installed"), 0U) << "it may fill the disk again";
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 0U) << "it may fill the disk again";
   group.run_for(10s);
   expect_caught_up(away);
 }
@@ -257,7 +257,7 @@ TEST_F(OffersWithoutSize, DoNotHideThatTheStateIsTooLarge) {
   drop_the_first_offer_of_each_snapshot();
   MUST(group.restart(away));
   group.run_for(10s);
-  EXPECT_EQ(counter(away, "snapshots_installed"), 0U);
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 0U);
   EXPECT_EQ(leftovers(away), 0U);
 }
 
@@ -276,7 +276,7 @@ TEST_F(OffersWithoutSize, AreTakenFromAnOlderNode) {
   drop_offers([](const wire::SnapshotOffer& offer) { return offer.bytes > 0; });
   MUST(group.restart(away));
   expect_caught_up(away);
-  EXPECT_EQ(counter(away, "snapshots_installed"), 1U);
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 1U);
 }
 
 }  // namespace

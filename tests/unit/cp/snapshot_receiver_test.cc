@@ -217,7 +217,7 @@ TEST_F(Receiver, ADamagedOrUnreadableSnapshotChangesNothing) {
   EXPECT_EQ(installed(), false);
   EXPECT_EQ(group.replica(self).applied(), before);
   EXPECT_TRUE(group.at(self).running());
-  EXPECT_EQ(counter(self, "snapshots_damaged"), 3U);
+  EXPECT_EQ(counter(self, Counter::snapshots_damaged), 3U);
   group.at(self).advance(1s);
   EXPECT_EQ(leftovers(self), 0U);
   group.rejoin();

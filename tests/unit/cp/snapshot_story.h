@@ -21,7 +21,7 @@ class Snapshots : public ::testing::Test {
  protected:
   explicit Snapshots(Group::Options options = {}) : group(options, small_logs()) {}
 
-  std::uint64_t counter(NodeId node, const std::string& name) { return group.replica(node).status().counters.at(name); }
+  std::uint64_t counter(NodeId node, Counter which) { return group.replica(node).status().counters.at(which); }
   void write(int from, int to) {
     for (int i = from; i < to; ++i) {
       ASSERT_EQ(group.write(kit::put("k" + std::to_string(i % 20), "v" + std::to_string(i))).outcome, Outcome::done)

@@ -19,10 +19,10 @@ TEST_F(Snapshots, TheLogStaysShortAndARestartFindsItWhole) {
   write(0, 200);
   group.expect_convergence();
   for (const NodeId n : group.all()) {
-    EXPECT_LE(counter(n, "log_entries"), 32U) << to_string(n);
-    EXPECT_GE(counter(n, "compactions"), 10U) << to_string(n);
+    EXPECT_LE(counter(n, Counter::log_entries), 32U) << to_string(n);
+    EXPECT_GE(counter(n, Counter::compactions), 10U) << to_string(n);
     // The leader has waited for the active followers.
-    EXPECT_EQ(counter(n, "snapshots_installed"), 0U) << to_string(n);
+    EXPECT_EQ(counter(n, Counter::snapshots_installed), 0U) << to_string(n);
   }
   for (const Crash crash : {Crash::kill, Crash::power_loss}) {
     for (const NodeId n : group.all()) group.crash(n, crash);
@@ -39,7 +39,7 @@ TEST_F(Snapshots, AFollowerThatWasAwayTakesASnapshot) {
   const NodeId away = leave_one_behind();
   MUST(group.restart(away));
   expect_caught_up(away);
-  EXPECT_EQ(counter(away, "snapshots_installed"), 1U);
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 1U);
   group.run_for(100ms);
   EXPECT_EQ(leftovers(away), 0U);
   // The follower continues from the snapshot, and keeps it after a crash.
@@ -49,7 +49,7 @@ TEST_F(Snapshots, AFollowerThatWasAwayTakesASnapshot) {
   MUST(group.restart(away));
   group.elect();
   group.expect_convergence();
-  EXPECT_EQ(counter(away, "snapshots_installed"), 0U);
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 0U);
 }
 
 // The snapshot includes the dedup windows, so the receiver recognizes requests that were executed
@@ -95,7 +95,7 @@ TEST_F(Snapshots, LocksAndTimesToLiveTravelAlong) {
   group.run_for(3s);
   MUST(group.restart(away));
   expect_caught_up(away);
-  ASSERT_EQ(counter(away, "snapshots_installed"), 1U);
+  ASSERT_EQ(counter(away, Counter::snapshots_installed), 1U);
   // The receiver leads next, because the other running replica does not ask for votes.
   for (const NodeId n : group.others(away)) group.crash(n, Crash::kill);
   const NodeId other = group.others(away).front();
@@ -166,14 +166,14 @@ TEST(SnapshotsAndLeaders, TheLeadershipIsNotSpreadWhileOneIsOnItsWay) {
   for (int i = 0; i < 100; ++i)
     ASSERT_EQ(group.write(put("k" + std::to_string(i % 20), "v")).outcome, Outcome::done) << i;
   MUST(group.restart(away));
-  ASSERT_TRUE(group.run_until([&] { return group.replica(leader).status().counters.at("snapshots_sent") > 0; }));
+  ASSERT_TRUE(group.run_until([&] { return group.replica(leader).status().counters.at(Counter::snapshots_sent) > 0; }));
   group.hold_disk(away);
   group.observe_all(group.all());
   group.run_for(10s);
   EXPECT_EQ(group.with_role(ReplicaRole::leader), leader);
   group.release_disk(away);
   EXPECT_TRUE(group.run_until([&] { return group.with_role(ReplicaRole::leader) == preferred; }, 20s));
-  EXPECT_EQ(group.replica(away).status().counters.at("snapshots_installed"), 1U);
+  EXPECT_EQ(group.replica(away).status().counters.at(Counter::snapshots_installed), 1U);
 }
 
 // The receiver has installed its snapshot, and its acknowledgements always lag by more entries than
@@ -196,7 +196,7 @@ TEST(SnapshotsAndLeaders, TheLeadershipIsNotSpreadWhileTheReceiverCatchesUp) {
   auto others = group.others(leader);
   std::erase(others, preferred);
   const NodeId away = others.front();
-  const auto installed = [&] { return group.replica(away).status().counters.at("snapshots_installed"); };
+  const auto installed = [&] { return group.replica(away).status().counters.at(Counter::snapshots_installed); };
   const auto write = [&](int writes) {
     for (int i = 0; i < writes; ++i) {
       group.submit(leader, put("k", std::to_string(i)));
@@ -250,7 +250,7 @@ TEST_F(Snapshots, MessagesMayBeLostRepeatedAndLate) {
   const NodeId away = leave_one_behind();
   MUST(group.restart(away));
   expect_caught_up(away);
-  EXPECT_GE(counter(away, "snapshots_installed"), 1U);
+  EXPECT_GE(counter(away, Counter::snapshots_installed), 1U);
 }
 
 TEST_F(Snapshots, WritesGoOnWhileItTravels) {
@@ -260,9 +260,9 @@ TEST_F(Snapshots, WritesGoOnWhileItTravels) {
   // The transfer takes longer than the log keeps its entries.
   group.set_delay(leader, away, 20ms);
   write(100, 300);
-  EXPECT_GE(counter(leader, "compactions"), 2U);
+  EXPECT_GE(counter(leader, Counter::compactions), 2U);
   expect_caught_up(away, 300);
-  EXPECT_EQ(counter(away, "snapshots_installed"), 1U) << "what the receiver needs next is kept";
+  EXPECT_EQ(counter(away, Counter::snapshots_installed), 1U) << "what the receiver needs next is kept";
 }
 
 // The leader keeps entries behind the snapshot while the log is smaller than the state, whatever
@@ -282,7 +282,7 @@ TEST_F(Snapshots, ALogSmallerThanTheStateOnItsWayIsKept) {
   for (int i = 0; i < 200; ++i) ASSERT_EQ(large.write(put("k", std::to_string(i))).outcome, Outcome::done);
   ASSERT_EQ(large.elect(), leader) << "or nothing is shown";
   large.expect_convergence();
-  EXPECT_EQ(large.replica(away).status().counters.at("snapshots_installed"), 1U);
+  EXPECT_EQ(large.replica(away).status().counters.at(Counter::snapshots_installed), 1U);
 }
 
 // The long interval stands for the long rounds of a busy leader. At one chunk per round, the log
@@ -299,7 +299,7 @@ TEST_F(Snapshots, ItOutrunsTheLogOfABusyLeader) {
   for (int i = 0; i < 100; ++i) ASSERT_EQ(write_large(i), Outcome::done);
   MUST(busy.restart(away));
   busy.run_for(200ms);
-  const auto installed = [&] { return busy.replica(away).status().counters.at("snapshots_installed"); };
+  const auto installed = [&] { return busy.replica(away).status().counters.at(Counter::snapshots_installed); };
   ASSERT_EQ(installed(), 0U);
   for (int i = 0; i < 80; ++i) ASSERT_EQ(write_large(0), Outcome::done);
   ASSERT_EQ(installed(), 1U) << "before the log is as large as the state";
@@ -341,7 +341,7 @@ TEST_F(Snapshots, AnAbsurdWishHoldsNobodyUp) {
                                            .amnesiac = false};
     group.at(leader).receive(liar, env::Lane::data, wire::encode_message(request_id));
   }
-  EXPECT_EQ(counter(leader, "messages_dropped"), 1U);
+  EXPECT_EQ(counter(leader, Counter::messages_dropped), 1U);
   MUST(group.restart(away));
   expect_caught_up(away);
 }
@@ -351,12 +351,12 @@ TEST_F(Snapshots, AnAbsurdWishHoldsNobodyUp) {
 TEST_F(Snapshots, WhoIsALittleBehindIsWaitedFor) {
   const NodeId slow = group.follower_of(group.elect());
   const auto miss = [&](int writes) {
-    const std::uint64_t before = counter(slow, "snapshots_installed");
+    const std::uint64_t before = counter(slow, Counter::snapshots_installed);
     group.isolate(slow);
     write(0, writes);
     group.rejoin();
     group.expect_convergence();
-    return counter(slow, "snapshots_installed") - before;
+    return counter(slow, Counter::snapshots_installed) - before;
   };
   write(0, 20);
   EXPECT_EQ(miss(40), 0U) << "more than twice the limit, within the patience with it";
@@ -410,11 +410,11 @@ TEST_F(Snapshots, AnotherLeaderBeginsAnew) {
   MUST(group.restart(away));
   const NodeId old_leader = group.elect();
   group.set_delay(old_leader, away, 30ms);
-  ASSERT_TRUE(group.run_until([&] { return counter(old_leader, "snapshots_sent") == 1; }));
+  ASSERT_TRUE(group.run_until([&] { return counter(old_leader, Counter::snapshots_sent) == 1; }));
   group.run_for(50ms);
-  ASSERT_EQ(counter(away, "snapshots_installed"), 0U);
+  ASSERT_EQ(counter(away, Counter::snapshots_installed), 0U);
   group.isolate(old_leader);
-  ASSERT_TRUE(group.run_until([&] { return counter(away, "snapshots_installed") == 1; }));
+  ASSERT_TRUE(group.run_until([&] { return counter(away, Counter::snapshots_installed) == 1; }));
   group.heal();
   expect_caught_up(away);
   EXPECT_EQ(leftovers(away), 0U);
@@ -442,11 +442,11 @@ TEST_F(Snapshots, ANewLeaderGoesOnFromTheStateThatANewcomerHas) {
   want_voters(3);
   MUST(group.restart(newcomer));
   group.set_delay(leader, newcomer, 20ms);
-  for (int i = 100; counter(newcomer, "snapshots_installed") == 0; ++i) write(i, i + 1);
+  for (int i = 100; counter(newcomer, Counter::snapshots_installed) == 0; ++i) write(i, i + 1);
   group.at(leader).round([](Replica& replica, Turn& turn) { static_cast<CpReplica&>(replica).hand_over(turn); });
   ASSERT_TRUE(group.run_until([&] { return group.replica(successor).is_leader(); }));
   group.expect_convergence();
-  EXPECT_EQ(counter(newcomer, "snapshots_installed"), 1U);
+  EXPECT_EQ(counter(newcomer, Counter::snapshots_installed), 1U);
 }
 
 TEST_F(Snapshots, TwoThatWereAwayAreServedOneAfterTheOther) {
@@ -461,7 +461,7 @@ TEST_F(Snapshots, TwoThatWereAwayAreServedOneAfterTheOther) {
   large.elect();
   large.expect_convergence();
   for (const NodeId n : {others[0], others[1]})
-    EXPECT_EQ(large.replica(n).status().counters.at("snapshots_installed"), 1U);
+    EXPECT_EQ(large.replica(n).status().counters.at(Counter::snapshots_installed), 1U);
 }
 
 }  // namespace

@@ -223,7 +223,7 @@ TEST_F(LockedKey, RequestsGiveUpAndNameTheHomePartition) {
   write(prepare(1, {add_one}));
   const auto ids = submit(leader, std::vector(lock_waiters_max + 1, kit::put("k", "9")));
   EXPECT_EQ(reply_to(ids.back()).code, Code::overloaded);
-  EXPECT_EQ(counter(replica(leader).status(), "txn_waiting"), lock_waiters_max);
+  EXPECT_EQ(replica(leader).status()[Counter::txn_waiting], lock_waiters_max);
   for (const Response& refusal : {reply_to(ids[0]), must_call(leader, kit::get("k"))}) {
     EXPECT_EQ(refusal.outcome, Outcome::not_done);
     EXPECT_THAT(refusal.why, testing::HasSubstr("for 2.0 s, and waits for the decision of partition 99"));

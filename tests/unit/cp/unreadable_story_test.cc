@@ -92,7 +92,7 @@ TEST_F(Unreadable, IsNotPassedOnInASnapshot) {
   damage_value(leader, "k3");
   give_up(receiver);
   group.run_for(5s);
-  ASSERT_EQ(counter(receiver, "snapshots_installed"), 0U);
+  ASSERT_EQ(counter(receiver, Counter::snapshots_installed), 0U);
   restart({leader, receiver});
   expect_same_state();
 }

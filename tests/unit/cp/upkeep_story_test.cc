@@ -278,7 +278,7 @@ TEST(Upkeep, WhileAKeyCanExpireTheLogGrowsByAnEntryASecond) {
   EXPECT_EQ(after.revision, before.revision);
   EXPECT_EQ(after.hash, before.hash);
   EXPECT_EQ(after.history_bytes, before.history_bytes);
-  EXPECT_LE(group.replica(leader).status().counters.at("log_entries"), 32U);
+  EXPECT_LE(group.replica(leader).status().counters.at(Counter::log_entries), 32U);
 }
 
 // An entry of a few bytes may delete a thousand keys. A follower that has many of them to apply

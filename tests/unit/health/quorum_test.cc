@@ -35,7 +35,7 @@ TEST(SafeToStop, CountsNoReplicaWithoutEvidence) {
       [](Reported& it) { it.lag(n3, std::nullopt); },
       [](Reported& it) { it.lag(n3, Lag{.is_more = true}); },
       [](Reported& it) { it.replica(n1).peers.pop_back(); },
-      [](Reported& it) { it.replica(n3).counters["lags"] = 1; },
+      [](Reported& it) { it.replica(n3).counters.set(Counter::lags, 1); },
       [](Reported& it) { it.replica(n3).leader = NodeId(); },
       [](Reported& it) { it.replica(n3).role = parse_replica_role("witness"); },
       [](Reported& it) { it.replica(n3).role = ReplicaRole::disputed; },

@@ -16,7 +16,7 @@ TEST(Readiness, InCpNeedsALeaderAndACurrentReplica) {
   cluster.cut(n3, n1);
   EXPECT_FALSE(serves(cluster, n3));
   EXPECT_TRUE(serves(cluster, n2));
-  cluster.replica(n2).counters["lags"] = 1;
+  cluster.replica(n2).counters.set(Counter::lags, 1);
   EXPECT_FALSE(serves(cluster, n2));
   EXPECT_TRUE(serves(cluster, n1));
   cluster.keyspace().write = Level::all;

@@ -50,7 +50,8 @@ class Toy final : public Replica {
     status.last_change = heard_;
     status.pending = reachable_;
     status.hints = found_;
-    status.counters = {{"ticks", ticks_}, {"cancelled", cancelled_}};
+    status.counters.set_by_name("ticks", ticks_);
+    status.counters.set_by_name("cancelled", cancelled_);
     return status;
   }
 
@@ -91,7 +92,7 @@ TEST(TurnHarness, AdvanceTicksAtEveryWishOnTheWay) {
   MUST(harness.start());
   const Now before = harness.now();
   harness.advance(std::chrono::milliseconds(35));
-  EXPECT_EQ(harness.replica().status().counters.at("ticks"), 3U);
+  EXPECT_EQ(harness.replica().status().counters.by_name().at("ticks"), 3U);
   EXPECT_EQ(harness.now().steady, before.steady + std::chrono::milliseconds(35));
   EXPECT_EQ(harness.now().wall, before.wall + std::chrono::milliseconds(35));
 }
@@ -191,13 +192,13 @@ TEST_F(ClusterTest, ACrashedReplicaIsSilentUntilItIsRestarted) {
   EXPECT_EQ(heard(2), "");
   EXPECT_EQ(cluster_.at(2).replica().status().pending, 3U);  // it was given the view again
   cluster_.run_for(std::chrono::milliseconds(35));
-  EXPECT_EQ(cluster_.at(2).replica().status().counters.at("ticks"), 3U);
+  EXPECT_EQ(cluster_.at(2).replica().status().counters.by_name().at("ticks"), 3U);
 }
 
 TEST_F(ClusterTest, EveryReplicaTicksInVirtualTime) {
   cluster_.run_for(std::chrono::seconds(1));
   for (const NodeId node : cluster_.nodes())
-    EXPECT_NEAR(static_cast<double>(cluster_.at(node).replica().status().counters.at("ticks")), 100, 1);
+    EXPECT_NEAR(static_cast<double>(cluster_.at(node).replica().status().counters.by_name().at("ticks")), 100, 1);
 }
 
 TEST_F(ClusterTest, ShowsEachNodeItsOwnView) {

@@ -68,7 +68,7 @@ struct Spread : NodeWorld {
     std::uint64_t open = 0;
     for (const std::uint32_t n : {1U, 2U, 3U}) {
       for (const ReplicaStatus& replica : status(n).replicas) {
-        if (replica.mode == Mode::cp) open += replica.counters.at("watches");
+        if (replica.mode == Mode::cp) open += replica.counters.at(Counter::watches);
       }
     }
     return open;
@@ -174,9 +174,9 @@ TEST(FanOut, WatchesAllPartitionsAndGoesOnFromItsPosition) {
 TEST(FanOut, AnIdleWatchOfAnotherNodeIsAskedOncePerProgressReport) {
   Spread world;
   world.changed(world.submit(asking("far", Verb::watch)));
-  const std::uint64_t before = world.counter("forwarded");
+  const std::uint64_t before = world.counter(NodeCounter::forwarded);
   world.pass(std::chrono::seconds(10));
-  EXPECT_LE(world.counter("forwarded") - before, 6U);
+  EXPECT_LE(world.counter(NodeCounter::forwarded) - before, 6U);
 }
 
 TEST(FanOut, AWatchEndsWithItsPositionWhenAPartitionIsOutOfReach) {

@@ -23,9 +23,9 @@ TEST(Forwarding, CarriesEveryVerbOnceToAnOwnerAndItsAnswerBack) {
       EXPECT_EQ(response->receipt.served_by, n2);
     }
   }
-  EXPECT_EQ(world.counter("forwarded"), 10u);
+  EXPECT_EQ(world.counter(NodeCounter::forwarded), 10u);
   EXPECT_TRUE(world.forwards_to(n3).empty());
-  EXPECT_EQ(world.counter("open_requests"), 0u);
+  EXPECT_EQ(world.counter(NodeCounter::open_requests), 0u);
 }
 
 // The leader rounds deadlines up, and its answer needs time to return. If it got all the remaining
@@ -271,7 +271,7 @@ TEST(Forwarding, ASilentOwnerEndsInATimeoutAndNotBefore) {
   EXPECT_EQ(of_write->code, Code::timeout);
   EXPECT_EQ(of_write->outcome, Outcome::unknown);
   EXPECT_EQ(world.take_reply(read)->outcome, Outcome::not_done);
-  EXPECT_EQ(world.counter("open_requests"), 0u);
+  EXPECT_EQ(world.counter(NodeCounter::open_requests), 0u);
 }
 
 // Each deadline earlier than all others sets a timer. A timer that fires must not set new ones for
@@ -279,16 +279,16 @@ TEST(Forwarding, ASilentOwnerEndsInATimeoutAndNotBefore) {
 TEST(Forwarding, HoldsOneTimerPerDeadlineAtMost) {
   WithOthers world;
   constexpr int count = 100;
-  const std::uint64_t before = world.counter("timers");
+  const std::uint64_t before = world.counter(NodeCounter::timers);
   for (int i = count; i > 0; --i) {
     world.submit(in("carts", kit::with_budget(kit::put("a", "1"), std::chrono::milliseconds(1000 + 10 * i))));
   }
   world.pass(std::chrono::milliseconds(1000 + 10 * count / 2));
   EXPECT_EQ(world.seat().replies.size(), count / 2);
-  EXPECT_LE(world.counter("timers"), before + count / 2);
+  EXPECT_LE(world.counter(NodeCounter::timers), before + count / 2);
   world.pass(std::chrono::seconds(1));
   EXPECT_EQ(world.seat().replies.size(), count);
-  EXPECT_LE(world.counter("timers"), before);
+  EXPECT_LE(world.counter(NodeCounter::timers), before);
 }
 
 TEST(Forwarding, ACancelledForwardIsForgotten) {
@@ -305,7 +305,7 @@ TEST(Forwarding, RefusesPastTheBoundOfOpenRequests) {
   world.seat().network.keeps_letters = false;
   for (std::size_t i = 0; i < open_requests_max; ++i) world.submit(in("carts", kit::get("a")));
   world.settle();
-  ASSERT_EQ(world.counter("open_requests"), open_requests_max);
+  ASSERT_EQ(world.counter(NodeCounter::open_requests), open_requests_max);
   EXPECT_TRUE(world.seat().replies.empty());
   const RequestId refused = world.submit(in("carts", kit::put("a", "1")));
   world.settle();
@@ -313,8 +313,8 @@ TEST(Forwarding, RefusesPastTheBoundOfOpenRequests) {
   ASSERT_TRUE(response);
   EXPECT_EQ(response->code, Code::overloaded);
   EXPECT_EQ(response->outcome, Outcome::not_done);
-  EXPECT_EQ(world.counter("refused_overloaded"), 1u);
-  EXPECT_EQ(world.counter("open_requests"), open_requests_max);
+  EXPECT_EQ(world.counter(NodeCounter::refused_overloaded), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::open_requests), open_requests_max);
 }
 
 // --- one hop to the leader -----------------------------------------------------------------------
@@ -424,7 +424,7 @@ TEST(AForward, IsExecutedOnceThoughItComesTwice) {
   world.arrive(first);
   world.arrive(Owner::forward(in("carts", kit::put("a", "2")), 7, 2));
   world.arrive(first);
-  EXPECT_EQ(world.counter("forwards_repeated"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::forwards_repeated), 1u);
   EXPECT_EQ(world.replies().size(), 2u);
   EXPECT_EQ(world.call(in("carts", kit::get("a"))).value, Bytes("2"));
 }

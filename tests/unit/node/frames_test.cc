@@ -24,7 +24,10 @@ struct Three : NodeWorld {
     const auto reply = take_reply(id, n);
     return reply && reply->outcome == Outcome::done;
   }
-  std::uint64_t frames() { return counter("frames_sent", 1) + counter("frames_sent", 2) + counter("frames_sent", 3); }
+  std::uint64_t frames() {
+    return counter(NodeCounter::frames_sent, 1) + counter(NodeCounter::frames_sent, 2) +
+           counter(NodeCounter::frames_sent, 3);
+  }
 };
 
 TEST(Frames, ThePutsOfARoundShareOneToEachPeerWhateverTheirPartitions) {
@@ -74,7 +77,7 @@ TEST(Frames, HeldCopiesOfApWritesArriveByTheNextTickAndDelayNoClient) {
     world.found(catalog);
     world.pass(std::chrono::seconds(2));
     world.call(kit::with_level(kit::put("first", ""), Level::all));
-    const auto keys_on = [&](std::uint32_t node) { return counter(world.status(node).replicas.back(), "keys"); };
+    const auto keys_on = [&](std::uint32_t node) { return world.status(node).replicas.back()[Counter::keys]; };
     std::uint64_t keys = 1;
     for (int burst = 0; burst < 20; ++burst) {
       SCOPED_TRACE(std::to_string(seed) + " " + std::to_string(burst));

@@ -143,12 +143,12 @@ TEST(Status, CountsWhatIsOpenAndWhatWasDropped) {
   for (const char* name :
        {"rounds", "syncs", "batches", "store_keys", "requests", "messages", "messages_dropped", "open_requests",
         "slow_rounds", "stopped_replicas", "cache_hits", "cache_misses", "frames_sent", "frames_refused", "timers"}) {
-    EXPECT_TRUE(status.counters.contains(name)) << name;
+    EXPECT_TRUE(status.counters.by_name().contains(name)) << name;
   }
   world.seat().hold_disk = true;
   world.submit(in("carts", kit::put("a", "1")));
   world.pass(std::chrono::milliseconds(10));
-  EXPECT_EQ(world.counter("open_requests"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::open_requests), 1u);
 }
 
 }  // namespace

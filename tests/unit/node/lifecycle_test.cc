@@ -222,7 +222,7 @@ TEST(Start, GoesOnWithoutAReplicaThatCannotOpen) {
   world.spoil();
   MUST(world.start());
   world.pass(std::chrono::seconds(2));
-  EXPECT_EQ(world.counter("replicas_not_started"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::replicas_not_started), 1u);
   EXPECT_EQ(world.call(in("good", kit::put("a", "1"))).code, Code::ok);
   EXPECT_FALSE(world.call(in("bad", kit::put("a", "1"))).outcome == Outcome::done);
 }
@@ -235,7 +235,7 @@ TEST(Start, DropsWhatAReplicaWroteThatCouldNotOpen) {
                           Bytes("no number"));  // the bootstrap does not overwrite it
   MUST(world.found_one(world.found_catalog));
   world.pass(std::chrono::milliseconds(100));
-  EXPECT_EQ(world.counter("replicas_not_started"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::replicas_not_started), 1u);
   EXPECT_FALSE(MUST(world.seat().store.get(env::Table::meta, wire::partition_meta_key(world.bad, "create"))));
   EXPECT_EQ(world.call(in("good", kit::put("a", "1"))).code, Code::ok);
 }
@@ -271,7 +271,7 @@ TEST(Stop, IsUncleanAfterAReplicaHasStopped) {
   world.found(world.found_catalog);
   EXPECT_EQ(world.call(in("good", kit::put("a", "1"))).code, Code::ok);
   stop_by_rot(world);
-  EXPECT_EQ(world.counter("stopped_replicas"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::stopped_replicas), 1u);
   ASSERT_TRUE(world.stop());
   EXPECT_FALSE(has_meta(world.seat(), "clean_stop"));
 }

@@ -93,10 +93,10 @@ TEST_F(Maps, WhoComesBackToSystemFollowsItAgain) {
   ASSERT_TRUE(change({.kind = MemberChange::Kind::forget, .node = n3}).has_value());
   ASSERT_TRUE(add(3).has_value());
   ASSERT_TRUE(world.pass_until([&] { return voters(system) == std::vector<NodeId>{n1, n2, n3, n4}; }));
-  const auto pulled = world.counter("map_pulls", 3);
+  const auto pulled = world.counter(NodeCounter::map_pulls, 3);
   create_late();
   ASSERT_TRUE(world.pass_until([&] { return catalog(3).partition(late) != nullptr; }));
-  EXPECT_EQ(world.counter("map_pulls", 3), pulled) << "by its own log, not by asking a peer";
+  EXPECT_EQ(world.counter(NodeCounter::map_pulls, 3), pulled) << "by its own log, not by asking a peer";
 }
 
 // A leaving node gets no log of `_system`, but still coordinates requests. Those of a partition
@@ -236,7 +236,7 @@ TEST_F(Maps, HostileOnesAreNotTakenFromAPeer) {
   EXPECT_TRUE(push([](topology::Catalog& map) { map.keyspaces.at("bank").partitions[0].owners.clear(); }));
   EXPECT_TRUE(push([](topology::Catalog& map) { map.keyspaces.erase("_system"); }));
   EXPECT_TRUE(push([](topology::Catalog& map) { map.cluster.low += 1; }));
-  EXPECT_EQ(world.counter("messages_malformed", to), 3U);
+  EXPECT_EQ(world.counter(NodeCounter::messages_malformed, to), 3U);
   EXPECT_FALSE(push([](topology::Catalog&) {})) << "a sound and newer one is taken";
 }
 

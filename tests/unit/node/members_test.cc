@@ -395,7 +395,7 @@ TEST_F(Members, ALaggingMapIsPulledFromAPeer) {
   // `_system` has not removed the old replica yet, so n3 gets no log.
   ASSERT_TRUE(join(3, *map).has_value());
   ASSERT_TRUE(world.pass_until([&] { return catalog(3).epoch > map->epoch; }));
-  EXPECT_GT(world.counter("map_pulls", 3), 0U);
+  EXPECT_GT(world.counter(NodeCounter::map_pulls, 3), 0U);
 }
 
 TEST_F(Members, ANodeThatWasStartedElsewhereIsWrittenDown) {

@@ -125,7 +125,7 @@ class NodeWorld {
   // Submits a request and lets time pass until the reply.
   Response call(Request request, std::uint32_t n = 1);
   NodeStatus status(std::uint32_t n = 1);
-  std::uint64_t counter(const std::string& name, std::uint32_t n = 1) { return status(n).counters[name]; }
+  std::uint64_t counter(NodeCounter which, std::uint32_t n = 1) { return status(n)[which]; }
 
   // Peers without a seat.
   // The peer answers pings, and its clock is right.

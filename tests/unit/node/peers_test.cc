@@ -323,26 +323,26 @@ TEST(PeersOfANode, OnlyAcceptedConnectionsAreHeard) {
   wire::Hello stranger = world.hello_of(NodeId(2));
   stranger.disk.low += 1;
   EXPECT_FALSE(world.say_hello(NodeId(2), stranger, env::ConnectionId(70)));
-  EXPECT_EQ(world.counter("hellos_refused"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::hellos_refused), 1u);
   events.receive(env::ConnectionId(70), env::Lane::data, wire::encode_frame({.epoch = MapEpoch(1), .parts = {}}));
-  EXPECT_EQ(world.counter("frames_unknown_sender"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::frames_unknown_sender), 1u);
 
   EXPECT_TRUE(world.say_hello(NodeId(2), world.hello_of(NodeId(2)), env::ConnectionId(71)));
   events.receive(env::ConnectionId(71), env::Lane::data, Bytes("no frame"));
-  EXPECT_EQ(world.counter("frames_malformed"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::frames_malformed), 1u);
   wire::Frame unreadable{.epoch = MapEpoch(1), .parts = {}};
   unreadable.parts.push_back({.partition = PartitionId(), .message = Bytes("\xff\xff")});
   unreadable.parts.push_back({.partition = PartitionId(4711), .message = Bytes("of a partition that is not here")});
   events.receive(env::ConnectionId(71), env::Lane::data, wire::encode_frame(unreadable));
-  EXPECT_EQ(world.counter("messages_malformed"), 1u);
-  EXPECT_EQ(world.counter("messages_unknown_partition"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::messages_malformed), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::messages_unknown_partition), 1u);
   world.say(NodeId(2), PartitionId(), wire::encode_message(wire::RemovalQuery{}));
-  EXPECT_EQ(world.counter("messages_malformed"), 2u);
+  EXPECT_EQ(world.counter(NodeCounter::messages_malformed), 2u);
   events.closed(env::ConnectionId(71));
   events.receive(env::ConnectionId(71), env::Lane::data, Bytes("after the end"));
-  EXPECT_EQ(world.counter("frames_unknown_sender"), 2u);
+  EXPECT_EQ(world.counter(NodeCounter::frames_unknown_sender), 2u);
   EXPECT_EQ(events.accept(env::ConnectionId(72), env::Lane::data, "no hello"), env::Admission::refused);
-  EXPECT_EQ(world.counter("hellos_malformed"), 1u);
+  EXPECT_EQ(world.counter(NodeCounter::hellos_malformed), 1u);
 }
 
 // An older node drops a message that contains an unknown field, so without an answer it would take

@@ -138,7 +138,7 @@ TEST_F(Loss, NewcomersGetNothingOfTheOldConfigurations) {
   ASSERT_TRUE(grown.has_value()) << grown.error().detail;
   ASSERT_TRUE(join(4, *grown).has_value());
   ASSERT_TRUE(world.pass_until([&] { return voters(system) == std::vector<NodeId>{n1, n4}; }));
-  EXPECT_GT(world.status(4).replicas.front().counters.at("snapshots_installed"), 0U);
+  EXPECT_GT(world.status(4).replicas.front().counters.at(Counter::snapshots_installed), 0U);
   EXPECT_EQ(MUST(world.seat(4).store.get(env::Table::log, wire::log_key(system, Generation(1), LogIndex(1)))),
             std::nullopt);
 }
@@ -149,7 +149,7 @@ TEST_F(Loss, WhoWasLostIsRefusedWithItsOldDiskAndMayComeBackWithAnother) {
   MUST(world.start(3));
   world.pass(seconds(3));
   EXPECT_EQ(world.status(1).reachable, std::vector<NodeId>{n1}) << "its hello is refused, and nobody dials it";
-  EXPECT_GT(world.counter("hellos_refused", 1), 0U);
+  EXPECT_GT(world.counter(NodeCounter::hellos_refused, 1), 0U);
   ASSERT_TRUE(put("while it runs"));
   // The lost node may return under its old id once no group counts its old disk.
   wipe(3);
@@ -186,16 +186,17 @@ TEST_F(Loss, AnInterruptedRecoveryGoesOn) {
   // `_system` is recovered, but the node dies before the map says so.
   topology::AcceptedLoss loss{.epoch = catalog(1).epoch, .lost = {n2, n3}, .survivors = {{bank, n1}, {system, n1}}};
   world.node(1).recover(loss, [](const Result<topology::Catalog>&) {});
-  ASSERT_TRUE(world.pass_until([&] { return world.counter("refoundings") == 1; }, std::chrono::milliseconds(100)));
+  ASSERT_TRUE(
+      world.pass_until([&] { return world.counter(NodeCounter::refoundings) == 1; }, std::chrono::milliseconds(100)));
   world.kill(1);
   MUST(world.start(1));
   ASSERT_TRUE(world.pass_until([&] { return leader(system) == n1; }));
   EXPECT_EQ(catalog(1).epoch, loss.epoch);
-  EXPECT_EQ(replica(system, 1)->counters.at("refounded"), 1U);
+  EXPECT_EQ(replica(system, 1)->counters.at(Counter::refounded), 1U);
   const auto map = recover(loss);
   ASSERT_TRUE(map.has_value()) << map.error().detail;
   EXPECT_EQ(map->partition(system)->refounded, 1U) << "once";
-  EXPECT_EQ(replica(system, 1)->counters.at("refounded"), 1U) << "not founded once more";
+  EXPECT_EQ(replica(system, 1)->counters.at(Counter::refounded), 1U) << "not founded once more";
   ASSERT_TRUE(world.pass_until([&] { return leader(bank) == n1; }));
   EXPECT_EQ(read("before").value.to_string(), "value of before");
 }
@@ -252,7 +253,7 @@ TEST_F(Loss, WhoHasForgottenIsNoSurvivor) {
   const auto refused = recover({.epoch = {}, .lost = {n2, n3}, .survivors = {{bank, n1}, {system, n1}}});
   ASSERT_FALSE(refused.has_value());
   EXPECT_THAT(refused.error().detail, testing::HasSubstr("has lost durable writes"));
-  EXPECT_EQ(world.counter("refoundings"), 0U);
+  EXPECT_EQ(world.counter(NodeCounter::refoundings), 0U);
 }
 
 // Two of four copies are lost. The group continues from one of the two survivors; the other must
@@ -330,15 +331,15 @@ TEST_F(Loss, AFailingSurvivorCostsNoOtherItsCopy) {
   world.seat(2).store.poke(env::Table::log, entry, Bytes("damaged"));
   auto map = recover({.epoch = {}, .lost = {n3, n4}, .survivors = {{bank, n2}, {system, n1}}});
   ASSERT_TRUE(map.has_value()) << map.error().detail;
-  ASSERT_TRUE(world.pass_until([&] { return world.counter("refoundings_failed", 2) > 0; }));
+  ASSERT_TRUE(world.pass_until([&] { return world.counter(NodeCounter::refoundings_failed, 2) > 0; }));
   world.pass(seconds(10));
   for (int life = 0; life < 2; ++life) {
     EXPECT_TRUE(has_meta(1, bank, "create"));
     EXPECT_FALSE(has_meta(1, bank, "tombstone"));
     ASSERT_TRUE(replica(bank, 1).has_value());
     EXPECT_EQ(replica(bank, 1)->role, ReplicaRole::superseded);
-    EXPECT_EQ(replica(bank, 1)->counters.at("awaits_successor"), 1U);
-    EXPECT_EQ(replica(bank, 1)->counters.at("superseded"), 1U) << "for programs of the first release";
+    EXPECT_EQ(replica(bank, 1)->counters.at(Counter::awaits_successor), 1U);
+    EXPECT_EQ(replica(bank, 1)->counters.at(Counter::superseded), 1U) << "for programs of the first release";
     EXPECT_FALSE(replica(bank, 1)->voters.empty()) << "it can be counted";
     EXPECT_NE(read("before").code, Code::ok) << "and serves nothing";
     world.kill(1);
@@ -373,7 +374,7 @@ TEST_F(Loss, WhoCannotBeginAnewKeepsItsCopyAndTriesAgain) {
   world.seat(2).store.poke(env::Table::meta, needed, Bytes("damaged"));
   const auto map = recover({.epoch = {}, .lost = {n3, n4}, .survivors = {{bank, n1}, {system, n1}}});
   ASSERT_TRUE(map.has_value()) << map.error().detail;
-  ASSERT_TRUE(world.pass_until([&] { return world.counter("replicas_buried", 2) > 0; })) << "it tries";
+  ASSERT_TRUE(world.pass_until([&] { return world.counter(NodeCounter::replicas_buried, 2) > 0; })) << "it tries";
   world.pass(seconds(5));
   EXPECT_TRUE(has_meta(2, bank, "create"));
   EXPECT_FALSE(has_meta(2, bank, "tombstone"));

@@ -217,12 +217,12 @@ TEST(Routing, AnswersNobodyWhoHasLeftOrCancelled) {
   world.node().cancel(NodeWorld::sink, {cancelled, RequestId(999)});
   world.pass(std::chrono::seconds(1));
   EXPECT_EQ(world.seat().replies.size(), 1u);
-  EXPECT_EQ(world.counter("open_requests"), 0u);
+  EXPECT_EQ(world.counter(NodeCounter::open_requests), 0u);
   world.submit(in("bank", kit::put("c", "1")));
   world.node().detach(NodeWorld::sink);
   world.pass(std::chrono::seconds(1));
   EXPECT_EQ(world.seat().replies.size(), 1u);
-  EXPECT_EQ(world.counter("open_requests"), 0u);
+  EXPECT_EQ(world.counter(NodeCounter::open_requests), 0u);
 }
 
 TEST(Routing, CancelsManyAtOnceAndNoOther) {
@@ -236,7 +236,7 @@ TEST(Routing, CancelsManyAtOnceAndNoOther) {
   world.node().cancel(NodeWorld::sink, cancelled);
   world.pass(std::chrono::seconds(1));
   EXPECT_EQ(world.seat().replies.size(), 5u);
-  EXPECT_EQ(world.counter("open_requests"), 0u);
+  EXPECT_EQ(world.counter(NodeCounter::open_requests), 0u);
 }
 
 // --- forwards ------------------------------------------------------------------------------------

@@ -100,10 +100,10 @@ class IdleGroup : public testing::TestWithParam<std::tuple<bool, int>>, public N
       pass(random.between(Duration(1100ms), Duration(2s)));
     }
     // A group wakes briefly when a replica renews its proof of freshness.
-    const auto is_asleep = [&](std::uint32_t n) { return counter("sleeping_replicas", n) == 2; };
+    const auto is_asleep = [&](std::uint32_t n) { return counter(NodeCounter::sleeping_replicas, n) == 2; };
     if (sleeps) pass_until([&] { return is_asleep(1) && is_asleep(2) && is_asleep(3); }, 500ms);
     for (std::uint32_t n = 1; n <= 3; ++n) {
-      EXPECT_EQ(counter("sleeping_replicas", n), sleeps ? 2U : 0U) << n;
+      EXPECT_EQ(counter(NodeCounter::sleeping_replicas, n), sleeps ? 2U : 0U) << n;
       EXPECT_EQ(replica(n).term, term);
       EXPECT_EQ(replica(n).applied, replica(leader).last);
     }
@@ -189,7 +189,7 @@ TEST_P(IdleGroup, KeepsTheWatchOfAFollower) {
   const RequestId id = submit(watch, follower());
   pass(8s);
   while (const auto reply = take_reply(id, follower())) EXPECT_TRUE(reply->more) << reply->why;
-  EXPECT_EQ(replica(follower()).counters.at("watches"), 1U);
+  EXPECT_EQ(replica(follower()).counters.at(Counter::watches), 1U);
 }
 
 TEST_P(IdleGroup, StopsItsTtlsOnlyWhileItHasNoLeader) {
@@ -198,7 +198,7 @@ TEST_P(IdleGroup, StopsItsTtlsOnlyWhileItHasNoLeader) {
   ASSERT_EQ(call(put).outcome, Outcome::done);
   const Duration led = random.between(Duration(1s), Duration(2s));
   pass(led);
-  const auto revision = [&] { return replica(follower()).counters.at("revision"); };
+  const auto revision = [&] { return replica(follower()).counters.at(Counter::revision); };
   const std::uint64_t before = revision();
   mute(leader);
   time_until([&] { return !is_named_by(follower()) && replica(follower()).leader != NodeId(); });
@@ -213,7 +213,7 @@ TEST_P(IdleGroup, ReturnsToItsPreferredLeaderOnTime) {
   pass(2s);
   MUST(start(1));
   pass(calm - 5s);  // between two proofs of freshness, for which the group wakes
-  for (const std::uint32_t n : {2U, 3U}) EXPECT_EQ(counter("sleeping_replicas", n), sleeps ? 2U : 0U);
+  for (const std::uint32_t n : {2U, 3U}) EXPECT_EQ(counter(NodeCounter::sleeping_replicas, n), sleeps ? 2U : 0U);
   pass(3s);
   EXPECT_LE(time_until([&] { return replica(1).leader == n1; }), 3s);
 }
@@ -221,7 +221,7 @@ TEST_P(IdleGroup, ReturnsToItsPreferredLeaderOnTime) {
 TEST_P(IdleGroup, DropsItsLog) {
   ASSERT_EQ(call(kit::put("large", std::string(300'000, 'x'))).outcome, Outcome::done);
   pass(20s + 2 * beat);
-  for (std::uint32_t n = 1; n <= 3; ++n) EXPECT_EQ(replica(n).counters.at("log_entries"), 0U) << n;
+  for (std::uint32_t n = 1; n <= 3; ++n) EXPECT_EQ(replica(n).counters.at(Counter::log_entries), 0U) << n;
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, IdleGroup, testing::Combine(testing::Bool(), testing::Range(1, 4)));

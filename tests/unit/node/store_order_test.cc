@@ -44,7 +44,7 @@ TEST(StoreOrder, ABurialIsStoredInItsRound) {
   const auto told = std::make_shared<std::optional<Result<topology::Catalog>>>();
   world.node().drop_keyspace("bank", [told](Result<topology::Catalog> result) { *told = std::move(result); });
   for (int i = 0; i < 20; ++i) world.settle();
-  EXPECT_EQ(world.counter("replicas_buried"), 1U);
+  EXPECT_EQ(world.counter(NodeCounter::replicas_buried), 1U);
   EXPECT_TRUE(has_partition_meta(world.seat(), bank, "tombstone")) << "buried, but not stored";
   EXPECT_TRUE(world.pass_until([&] { return told->has_value(); }));
 }

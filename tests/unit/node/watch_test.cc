@@ -24,7 +24,7 @@ struct WatchedNode : NodeWorld {
   std::uint64_t watches() {
     std::uint64_t open = 0;
     for (const ReplicaStatus& replica : status().replicas) {
-      if (replica.mode == Mode::cp) open += replica.counters.at("watches");
+      if (replica.mode == Mode::cp) open += replica.counters.at(Counter::watches);
     }
     return open;
   }

@@ -25,7 +25,10 @@ NodeStatus full_status() {
   status.reachable = {NodeId(1), NodeId(3)};
   status.clock_skew =
       topology::ClockSkew{.ahead = std::chrono::milliseconds(-60'250), .of = {NodeId(1), NodeId(2), NodeId(4)}};
-  status.counters = {{"rounds", 12}, {"open_requests", 5}, {"timers", 2}, {"frames_sent", 0}};
+  status.counters = {{NodeCounter::rounds, 12},
+                     {NodeCounter::open_requests, 5},
+                     {NodeCounter::timers, 2},
+                     {NodeCounter::frames_sent, 0}};
   ReplicaStatus cp;
   cp.partition = PartitionId(4);
   cp.name = "bank/0";
@@ -42,9 +45,9 @@ NodeStatus full_status() {
   ap.role = ReplicaRole::owner;
   ap.hints = 8;
   ap.name = "carts/0";
-  ap.counters = {{"tombstones", 3},      {"horizon_ms", 1'800'000'000'250},
-                 {"damaged_records", 1}, {"reads_sampled", 40},
-                 {"stale_100ms", 2},     {"behind_more", 2}};
+  ap.counters = {{Counter::tombstones, 3},      {Counter::horizon_ms, 1'800'000'000'250},
+                 {Counter::damaged_records, 1}, {Counter::reads_sampled, 40},
+                 {Counter::stale_100ms, 2},     {Counter::behind_more, 2}};
   ap.comparisons = {
       {.peer = NodeId(1), .at = WallTime(std::chrono::milliseconds(1'800'000'001'500)), .keys_differed = 4}};
   ap.holdups = {{.node = NodeId(2), .why = Holdup::Why::keeps_writes}};
@@ -158,7 +161,7 @@ TEST(MetricsText, TellsOfTheUpkeepOfApCopies) {
       1);
   EXPECT_FALSE(samples.contains("rift_ap_move_filled_ratio" + copy + "}"));
   status.replicas[1].role = ReplicaRole::joining;
-  status.replicas[1].counters["filled_percent"] = 25;
+  status.replicas[1].counters.set(Counter::filled_percent, 25);
   EXPECT_EQ(Exposition(metrics_text(status)).samples.at("rift_ap_move_filled_ratio" + copy + "}"), 0.25);
 }
 

@@ -162,7 +162,7 @@ TEST(PortReport, ANodeIsAsReadyAsItsPorts) {
   const NodeStatus cut_off = with_ports(status, report);
   EXPECT_FALSE(cut_off.ready);
   EXPECT_EQ(cut_off.not_ready_because, "node.listen does not answer");
-  EXPECT_EQ(cut_off.counters.at("connections_refused"), 3U);
+  EXPECT_EQ(cut_off.counters.at(NodeCounter::connections_refused), 3U);
   status.ready = false;
   status.not_ready_because = "the disk is full";
   EXPECT_EQ(with_ports(status, report).not_ready_because, "the disk is full");
