@@ -10,8 +10,8 @@
 namespace rift::admin {
 namespace {
 
-// Longer than the nodes' own limits: catalog_budget in node/admin/admin.cc, join_patience in
-// node/admin/members.cc.
+// Longer than the nodes' own limits: edit_budget in node/map/map_editor.cc, join_patience in
+// node/peers/roster.cc.
 constexpr auto call_limit = std::chrono::seconds(6);
 constexpr auto brief_call_limit = std::chrono::seconds(2);
 // Includes an election before the map can change.

@@ -1,9 +1,12 @@
-// Node: start and stop.
-#include <fmt/format.h>
+#include "node/lifecycle.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
 
 #include "base/node_list.h"
 #include "node/map/replica_factory.h"
-#include "node/node.h"
 #include "wire/keys.h"
 #include "wire/node_messages.h"
 #include "wire/records.h"
@@ -20,68 +23,33 @@ constexpr Duration mark_patience = std::chrono::milliseconds(100);
 
 }  // namespace
 
-Node::Node(Options options, Env env, const StartState& start)
-    : options_(std::move(options)),
-      env_(std::move(env)),
-      identity_(start.identity),
-      starts_(start.starts),
-      loop_(env_, options_, *this),
-      map_(env_, options_, loop_),
-      router_(env_, options_, loop_, map_),
-      peers_(env_, options_),
-      replicas_(options_, map_, start),
-      liveness_({.self = options_.self, .kept = causal::Hlc(start.stamp_time).wall(), .now = loop_.now()},
-                replicas_.stamper()) {}
+Lifecycle::Lifecycle(const Context& context, const Parts& parts)
+    : env_(context.env),
+      options_(context.options),
+      loop_(context.loop),
+      map_(context.map),
+      router_(context.router),
+      identity_(parts.identity),
+      peers_(parts.peers),
+      transactions_(parts.transactions),
+      stamper_(parts.stamper) {}
 
-Result<std::unique_ptr<Node>> Node::create(Options options, Env env) {
-  Rng rng(env.seed);
-  env::WriteBatch batch;
-  StartState start = TRY(load_identity(env.storage, options.self, rng, batch));
-  start.identity.region = options.region;
-  TRY(env.storage.apply(batch));
-  std::unique_ptr<Node> node(new Node(std::move(options), std::move(env), start));
-  TRY(node->load());
-  return node;
-}
-
-// After a crash of the process alone, the store may hold batches that were never synced. They must
-// be durable before the first message and the first Turn of a replica: otherwise a power loss
-// could undo what others have learned from them. The same holds for the number of this start.
-Result<void> Node::load() {
-  TRY(peers_.load(env_.storage));
-  std::optional<topology::Catalog> known = TRY(map_.load(identity_.cluster));
-  peers_.set_identity(identity_, starts_, MapEpoch());
-  env_.storage.sync([this, known = std::move(known)]() mutable {
-    if (known) map_.set_durable(known->epoch);
-    begin();
-    if (known) adopt(std::move(*known));  // dials, so the network must have started
-  });
-  return {};
-}
-
-void Node::begin() {
-  ready_ = true;
+void Lifecycle::start() {
+  has_started_ = true;
   router_.start();
-  env_.network.start(*this);
-  LOG_INFO(env_.log, "node.started", "{} disk={} start={:x} incarnation={:x} unclean={}", to_string(options_.self),
-           to_string(identity_.disk), starts_.front(), identity_.incarnation, replicas_.had_unclean_stop());
-  ping();
 }
 
-void Node::stop(Task done) {
+void Lifecycle::stop(Task done) {
   router_.stop();
   say_farewell();
   loop_.run([this](Turn& turn) {
     loop_.for_each(turn, [](Replica& replica, Turn& round) { prepare_stop(replica.status().mode, replica, round); });
   });
-  const Time now = loop_.now().steady;
-  loop_.call_at(now + stop_poll, [this, give_up = now + stop_patience, done = std::move(done)]() mutable {
-    wait_until_idle(give_up, std::move(done));
-  });
+  poll_later(loop_.now().steady + stop_patience, std::move(done));
 }
 
 // The node refuses what peers forward until they have heard this. Then they ask another replica.
-void Node::say_farewell() {
+void Lifecycle::say_farewell() {
   if (!map_.catalog() || !has_feature(options_.protocol, wire::Feature::farewell)) return;
   const std::vector<NodeId> older = peers_.lacking(wire::Feature::farewell, *map_.catalog());
   for (const NodeId peer : map_.view()->reachable) {
@@ -91,8 +59,8 @@ void Node::say_farewell() {
   }
 }
 
-void Node::on_farewell(NodeId from, bool is_answer) {
-  if (is_answer) return router_.farewells().note_answer(from);
+void Lifecycle::on_farewell(NodeId from, const wire::Farewell& farewell) {
+  if (farewell.is_answer) return router_.farewells().note_answer(from);
   router_.farewells().note_stopping(from, loop_.now().steady + stop_patience + mark_patience);
   loop_.outbox().add(from, env::Lane::data, PartitionId(), wire::encode_message(wire::Farewell{.is_answer = true}));
   loop_.schedule_round();
@@ -101,7 +69,7 @@ void Node::on_farewell(NodeId from, bool is_answer) {
 // Requests that came before the stop may still be in the inbox: after a pause of the process, they
 // and the timers are due together. A replica that has stopped ends nothing more: the router has
 // answered its requests.
-bool Node::is_idle() const {
+bool Lifecycle::is_idle() const {
   std::uint64_t pending = loop_.inbox_requests();
   loop_.visit([&pending](const Replica& replica) { pending += replica.status().pending; });
   return pending == 0;
@@ -109,38 +77,27 @@ bool Node::is_idle() const {
 
 // Waits for forwarded requests and transactions too. They do not make the stop unclean, because
 // other nodes carry them out.
-void Node::wait_until_idle(Time give_up, Task done) {
+void Lifecycle::wait_until_idle(Time give_up, Task done) {
   const Time now = loop_.now().steady;
   const bool awaits_others =
       router_.has_forwards() || transactions_.is_busy() || router_.farewells().awaits_answers(now);
   if (is_idle() && (now >= give_up || !awaits_others)) {
-    leave_clean_mark(give_up, std::move(done));
+    finish_stop(give_up, std::move(done));
   } else if (now >= give_up) {
     LOG_WARN(env_.log, "node.unclean_stop",
              "writes are still in flight; the node will resync with the other replicas at its next start");
     done();
   } else {
-    loop_.call_at(now + stop_poll,
-                  [this, give_up, done = std::move(done)]() mutable { wait_until_idle(give_up, std::move(done)); });
+    poll_later(give_up, std::move(done));
   }
 }
 
-// A clean start keeps the incarnation and adds no bulk hints to ap replicas. That is safe only if
-// this node's replica runs in every partition that it owns: one that did not start, or has stopped,
-// may know of writes that other owners lack. A fallback replica stores each write with its hints.
-bool Node::may_stop_clean() const {
-  if (!map_.catalog()) return identity_.cluster.is_zero();
-  for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
-    for (const topology::Partition& partition : keyspace.partitions) {
-      const bool is_owner =
-          holds(topology::holders_of(partition), options_.self) && !holds(partition.evicted, options_.self);
-      if (is_owner && !loop_.runs(partition.id)) return false;
-    }
-  }
-  return true;
+void Lifecycle::poll_later(Time give_up, Task done) {
+  loop_.call_at(loop_.now().steady + stop_poll,
+                [this, give_up, done = std::move(done)]() mutable { wait_until_idle(give_up, std::move(done)); });
 }
 
-void Node::leave_clean_mark(Time give_up, Task done) {
+void Lifecycle::finish_stop(Time give_up, Task done) {
   // Call `done` once, when the mark is durable or the time is up: a disk that hangs must not keep
   // the process. The mark may still become durable later, with everything before it.
   const auto shared = std::make_shared<Task>(std::move(done));
@@ -152,14 +109,7 @@ void Node::leave_clean_mark(Time give_up, Task done) {
       wait_until_idle(give_up, std::move(*shared));
       return;
     }
-    if (may_stop_clean()) {
-      turn.put(env::Table::meta, wire::node_meta_key("clean_stop"),
-               wire::encode_u64(replicas_.stamper().last_sequence()));
-    } else {
-      MARK(env_.recorder, "node.stop_without_mark");
-      LOG_WARN(env_.log, "node.unclean_stop",
-               "some replicas are not running; the node will resync with the other replicas at its next start");
-    }
+    leave_clean_mark(turn);
     loop_.when_durable([shared] {
       if (*shared) (*shared)();
     });
@@ -169,6 +119,36 @@ void Node::leave_clean_mark(Time give_up, Task done) {
       (*shared)();
     });
   });
+}
+
+// A clean start keeps the incarnation and adds no bulk hints to ap replicas. That is safe only if
+// this node's replica runs in every partition that it owns: one that did not start, or has stopped,
+// may know of writes that other owners lack. A fallback replica stores each write with its hints.
+bool Lifecycle::may_stop_clean() const {
+  if (!map_.catalog()) return identity_.cluster.is_zero();
+  for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
+    for (const topology::Partition& partition : keyspace.partitions) {
+      const bool is_owner =
+          holds(topology::holders_of(partition), options_.self) && !holds(partition.evicted, options_.self);
+      if (is_owner && !loop_.runs(partition.id)) return false;
+    }
+  }
+  return true;
+}
+
+void Lifecycle::leave_clean_mark(Turn& turn) {
+  if (!may_stop_clean()) {
+    MARK(env_.recorder, "node.stop_without_mark");
+    LOG_WARN(env_.log, "node.unclean_stop",
+             "some replicas are not running; the node will resync with the other replicas at its next start");
+    return;
+  }
+  marked_sequence_ = stamper_.last_sequence();
+  turn.put(env::Table::meta, wire::node_meta_key("clean_stop"), wire::encode_u64(*marked_sequence_));
+}
+
+void Lifecycle::check_invariants() const {
+  if (marked_sequence_) ASSERT(stamper_.last_sequence() == *marked_sequence_);
 }
 
 }  // namespace rift::node

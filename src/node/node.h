@@ -1,43 +1,47 @@
 // One node without I/O: the shard loop with its replicas, the routing and forwarding of requests,
 // the cluster map that the node has applied, and the interfaces for clients and administrators.
-// The server and the simulator run exactly this object; they differ only in the Env. Each part has
-// one job. Node passes on what concerns several of them: a new map, a start, a removal.
+// The server and the simulator run exactly this object; they differ only in the Env.
+//
+// Node has no state of its own. It wires its parts, and forwards each call to the part whose job it
+// is. It also passes on the events that concern several parts, in a fixed order: the start, a new
+// map, a new view, and the tick.
 //
 // Everything is called on the shard's thread; create() also before that thread starts. The owner
 // must not destroy a Node while its executor may still run tasks of it: the server stops the
 // reactor first, the simulator drops the tasks of a crashed node.
 #pragma once
 
-#include <deque>
-#include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "kv/admin.h"
 #include "kv/request_handler.h"
-#include "node/admin/dumps.h"
+#include "node/admin/inspector.h"
+#include "node/admin/joiner.h"
+#include "node/admin/keyspace_drops.h"
+#include "node/admin/recoverer.h"
+#include "node/admin/status_reporter.h"
+#include "node/context.h"
 #include "node/env.h"
 #include "node/identity.h"
-#include "node/loop/disk_probe.h"
+#include "node/lifecycle.h"
 #include "node/loop/shard_loop.h"
+#include "node/map/map_editor.h"
 #include "node/map/map_follower.h"
-#include "node/map/replica_host.h"
-#include "node/peers/liveness.h"
-#include "node/peers/peers.h"
+#include "node/map/map_upkeep.h"
+#include "node/map/replica_keeper.h"
+#include "node/peers/address_changes.h"
+#include "node/peers/links.h"
+#include "node/peers/pinger.h"
+#include "node/peers/roster.h"
 #include "node/routing/fan_out.h"
 #include "node/routing/router.h"
 #include "node/txn/transactions.h"
-#include "wire/node_messages.h"
 
 namespace rift::node {
 
-// The epoch of a map that only reports the sender's own addresses. It is never adopted, because
-// the first map of a cluster has the same epoch, and every member knows that one.
-constexpr MapEpoch move_epoch{1};
-
-class Node final : public RequestHandler, public Admin, private env::NetworkEvents, private LoopEvents {
+class Node final : public RequestHandler, public Admin, private LoopEvents {
  public:
   // Reads the disk, makes what it found durable, then starts the replicas and the network: ready()
   // becomes true in a later task. Errors: invalid (the data directory of another node), corruption,
@@ -45,17 +49,19 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   static Result<std::unique_ptr<Node>> create(Options options, Env env);
   ~Node() override = default;
 
-  bool ready() const { return ready_; }
+  bool ready() const { return lifecycle_.has_started(); }
   // Sets the addresses at which clients and other nodes reach this one, as soon as they are known.
-  // If the map has others, the node was moved, and it tells its peers (members.cc).
+  // If the map has others, the node was moved, and it tells its peers (AddressChanges).
   void advertise(std::string client_address, std::string peer_address);
   // Refuses new work, and gives writes in flight some time (stop_patience in lifecycle.cc) to end
   // or to become hints. If nothing is pending then, it stores the mark of a clean stop. Calls
   // `done` in any case, even if the disk hangs.
-  void stop(Task done);
+  void stop(Task done) { lifecycle_.stop(std::move(done)); }
   // Sends the message once to the member `to`, or else to each other member (Env::on_publication).
   // It is lost for those that are out of reach.
-  void publish(const Bytes& channel, const Bytes& message, NodeId to = NodeId());
+  void publish(const Bytes& channel, const Bytes& message, NodeId to = NodeId()) {
+    links_.publish(channel, message, to);
+  }
 
   // RequestHandler
   void attach(SinkId id, std::unique_ptr<ReplySink> sink) override { router_.attach(id, std::move(sink)); }
@@ -84,183 +90,53 @@ class Node final : public RequestHandler, public Admin, private env::NetworkEven
   void dump(DumpRequest request, Done<DumpPage> done) override;
 
   // The status without the sleeping replicas, which have no fault to report (Replica::sleep).
-  NodeStatus brief_status() { return status_of(ShardLoop::Listing::awake); }
+  NodeStatus brief_status() { return status_.report(ShardLoop::Listing::awake, counters()); }
   // Shows each running replica to `look`. For tests and the simulator, on the shard's thread.
   void visit(const std::function<void(const Replica&)>& look) const { loop_.visit(look); }
 
  private:
-  // Makes the next map from the one that this node has applied. May run several times, for example
-  // after a conflict with another change. The same epoch means that there is nothing to change.
-  using CatalogChange = std::function<Result<topology::Catalog>(const topology::Catalog&)>;
-  struct CatalogAttempt;
-  struct DroppedKeyspace;
-
   Node(Options options, Env env, const StartState& start);
+  Context context() { return {.env = env_, .options = options_, .loop = loop_, .map = map_, .router = router_}; }
 
   // LoopEvents
-  void on_round(const Now& now) override;
+  void on_round(const Now& now) override { pinger_.check_own_clock(now); }
   void on_reply(Response response, bool last) override { router_.on_reply(std::move(response), last); }
-  void on_applied(const env::WriteBatch& batch, std::size_t first) override;
+  void on_applied(const env::WriteBatch& batch, std::size_t first) override { map_.on_applied(batch, first); }
   void on_stopped(PartitionId partition, const std::string& why) override { router_.on_stopped(partition, why); }
-  void on_flush() override {
-    transactions_.deliver();
-    router_.flush();
-  }
-  void check_invariants() const override {
-    router_.check_invariants();
-    fan_out_.check_invariants();
-  }
+  void on_flush() override;
   bool takes_notes() const override { return router_.meter().takes_notes(); }
   void on_note(const Note& note) override { router_.on_note(note); }
+  void check_invariants() const override;
 
-  NodeStatus status_of(ShardLoop::Listing listing);  // admin.cc
-
-  // lifecycle.cc
   Result<void> load();
-  void begin();
-  void say_farewell();
-  void on_farewell(NodeId from, bool is_answer);
-  void wait_until_idle(Time give_up, Task done);
-  bool is_idle() const;
-  bool may_stop_clean() const;
-  void leave_clean_mark(Time give_up, Task done);
-
-  // map.cc: the cluster map that this node has applied, and what a new map leads to
-  // Replaces the map if this one is newer. It must be committed, because this node deletes its
-  // replicas of partitions that the map no longer names.
-  void adopt(topology::Catalog catalog);
-  void start_missing_replicas(Turn& turn);
-  void start_replica(const topology::Keyspace& keyspace, const topology::Partition& partition, Turn& turn);
-  void remove_released_replicas();
-  // Stops the replica and answers its requests. Its records stay on the disk.
-  void drop_replica(PartitionId partition, Code code, const std::string& why);
-  void remove_stored_replica(PartitionId partition, Code code, const std::string& why, Turn& turn);
-  void delete_dropped_losses();
+  void start();
+  void tick();  // at each Liveness::next_ping()
+  void on_map(bool is_first);
   void publish_view();
-  void report_map();
-  void read_map_again();
-  void read_map(Turn& turn);
-
-  // links.cc
-  env::Admission accept(env::ConnectionId connection, env::Lane lane, ByteView hello) override;
-  void receive(env::ConnectionId connection, env::Lane lane, Bytes frame) override;
-  void closed(env::ConnectionId connection) override;
-  void link_up(NodeId peer, env::Lane lane) override;
-  void link_down(NodeId peer, env::Lane lane) override;
-  void link_refused(NodeId peer) override;
-  void link_expelled(NodeId peer) override;
-  void on_process_ended(NodeId peer);
-  void on_disconnect(NodeId peer, env::Lane lane);
-  void on_node_message(env::ConnectionId connection, NodeId from, const Bytes& message);
-  void store_stamp_time(const Now& now);
-  // Sends the pings and does the node's other periodic work, at each Liveness::next_ping().
-  void ping();
-  void pull_map();
-  void on_map_pull(NodeId from, const wire::MapPull& pull);
-  void on_map_push(env::ConnectionId connection, NodeId from, const wire::MapPush& push);
-
-  // recover.cc
-  void recover_damaged(topology::AcceptedLoss loss, Done<topology::Catalog> done);
-  Result<Mode> accept_damage(const topology::AcceptedLoss& loss, Turn& turn);
-  void recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> done);
-  void write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done);
-  Result<void> recover_system(Turn& turn);
-  void follow_recoveries(Turn& turn);
-  Result<void> follow_recovery(const topology::Partition& partition, Turn& turn);
-  Result<void> recover_quorum_here(const topology::Partition& partition, std::uint32_t times, Turn& turn);
-  Result<void> restart_as_learner(const topology::Partition& partition, Turn& turn);
-  void on_successor_message(PartitionId partition, std::uint64_t generation, const Bytes& message);
-
-  // members.cc
-  std::optional<Bytes> map_with_own_address() const;
-  void on_moved_member(env::ConnectionId connection, NodeId from, const topology::Catalog& report);
-  void clear_finished_evictions();
-  void finish_moves();
-  void follow_resyncs();
-  topology::Catalog pace_moves(topology::Catalog changed) const;
-  void listen_to_members_of(topology::Catalog catalog, Done<void> done);
-  void finish_joins();
-  void fail_late_joins();
-  void follow_members();
-  Peers::Verdict judge(const wire::Hello& hello);
-  std::optional<NodeId> peer_of(env::ConnectionId connection) const;
-
-  // admin.cc, keyspaces.cc
-  Result<void> write_founding(const topology::Catalog& first, const Bytes& record, Turn& turn);
-  void change_catalog(CatalogChange change, Done<topology::Catalog> done);
-  void try_change(std::shared_ptr<CatalogAttempt> attempt);
-  Result<topology::Catalog> readable_by_all(Result<topology::Catalog> changed) const;
-  void confirm(std::shared_ptr<CatalogAttempt> attempt, Result<topology::Catalog> answer);
-  void retry_change(std::shared_ptr<CatalogAttempt> attempt, Error error);
-  Done<topology::Catalog> once_heard(Done<topology::Catalog> done);
-  void await_hearers(std::shared_ptr<const topology::Catalog> map, Done<topology::Catalog> done, Time all_until,
-                     Time any_until);
-  std::vector<std::vector<NodeId>> possible_voters(const topology::Keyspace& keyspace,
-                                                   const topology::Partition& partition) const;
-  static std::size_t unaware_max(const std::vector<std::vector<NodeId>>& groups);
-  void await_drop_heard(std::shared_ptr<DroppedKeyspace> dropped);
-  std::vector<NodeId> unaware_members(const DroppedKeyspace& dropped) const;
-
-  // inspection.cc
-  Result<InspectPage> inspect_page(const topology::Keyspace& keyspace, const std::string& cursor, std::size_t keys_max);
-  Result<LossPage> loss_page(const topology::Keyspace& keyspace, const std::string& cursor, std::size_t losses_max);
+  void report_protocol();
+  NodeCounters counters() const;
 
   Options options_;
   Env env_;
-  NodeIdentity identity_;
-  // Set when a member of a cluster dials this node, which belongs to none: that cluster knows the
-  // node with another disk, or has added it and join() is still to come.
-  struct Claim {
-    ClusterId cluster;
-    NodeId by;
-    Time at;
-  };
-  std::optional<std::string> why_claimed() const;
-  const std::vector<std::uint64_t> starts_;  // numbers of the starts from this disk, this one first
-  bool ready_ = false;
   // In this order: each part may hold references to the ones before it.
   ShardLoop loop_;
   MapFollower map_;
   Router router_;
-  FanOut fan_out_{router_, map_};
-  Transactions transactions_{router_, loop_, map_};
-  Peers peers_;
-  ReplicaHost replicas_;
-  Liveness liveness_;
-  DiskProbe disk_probe_{env_};
-  Dumps dumps_{loop_, env_.storage, identity_.incarnation};
-  // A newer map that join() was given. This node also listens to its members (members.cc).
-  struct OfferedMap {
-    topology::Catalog catalog;
-    Time until;  // then this node drops it
-  };
-  struct WaitingJoin {
-    Time deadline;
-    Done<void> done;
-  };
-  struct Joins {
-    std::optional<Claim> claim;
-    std::optional<OfferedMap> offered_map;
-    std::deque<WaitingJoin> waiting;  // unanswered calls, oldest first
-  };
-  Joins joins_;
-  // What this node is writing into the map.
-  struct MapChanges {
-    std::set<std::pair<PartitionId, NodeId>> cleared_evictions;
-    std::set<NodeId> moved_members;  // their new addresses
-    bool finishes_moves = false;
-    bool ends_losses = false;
-  };
-  MapChanges under_way_;
-  struct OwnAddresses {
-    std::string client;
-    std::string peer;
-  };
-  OwnAddresses advertised_;  // empty: unknown
-  // By name: dropped keyspaces that some members may still serve, because they have not heard of
-  // the drop.
-  std::map<std::string, std::shared_ptr<DroppedKeyspace>> unheard_drops_;
-  NodeCounters counters_;
+  FanOut fan_out_;
+  Transactions transactions_;
+  Roster roster_;
+  ReplicaKeeper replicas_;
+  Joiner joiner_;
+  MapEditor editor_;
+  MapUpkeep upkeep_;
+  KeyspaceDrops drops_;
+  AddressChanges addresses_;
+  Recoverer recoverer_;
+  Pinger pinger_;
+  Lifecycle lifecycle_;
+  Links links_;
+  Inspector inspector_;
+  StatusReporter status_;
 };
 
 }  // namespace rift::node

@@ -66,7 +66,7 @@ void fields(auto& io, Is<MapPull> auto& m) { io.scalar(1, m.epoch); }
 
 // The reply: the cluster map, for a node that has no replica of `_system` yet or whose replica
 // lags. The sender has applied the map, so it is committed. The exception is a map with epoch 1:
-// with it, a member reports its own new addresses (move_epoch in node/node.h).
+// with it, a member reports its own new addresses (node/peers/address_changes.h).
 struct MapPush {
   static constexpr unsigned kind = 19;
   std::uint64_t revision = 0;  // of the `_system` key

@@ -1,5 +1,8 @@
 // The dumps that this node is serving (kv/dump.h). Each reads a snapshot of the store, so it
-// neither delays writes nor sees them. Used by Node on the shard's thread.
+// neither delays writes nor sees them. Owned by Inspector, on the shard's thread.
+//
+// Invariant, between rounds: a timer is set while a dump is open. An abandoned dump would otherwise
+// keep its snapshot, and with it the disk space of deleted data.
 #pragma once
 
 #include <map>
@@ -21,6 +24,7 @@ class Dumps {
 
   // Any action but `pause`.
   Result<DumpPage> serve(const topology::Keyspace& keyspace, const DumpRequest& request);
+  void check_invariants() const { ASSERT(has_timer_ || open_.empty()); }
 
  private:
   struct Dump {

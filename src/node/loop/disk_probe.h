@@ -1,6 +1,6 @@
 // Tests the node's disk with syncs of its own, one at a time. So the status shows a disk that hangs
-// even if no client writes. A test runs only after somebody has read the status. Used by Node, on
-// the shard's thread.
+// even if no client writes. A test runs only after somebody has read the status. Owned by
+// StatusReporter, on the shard's thread.
 #pragma once
 
 #include <algorithm>

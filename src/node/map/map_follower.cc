@@ -51,11 +51,30 @@ Result<std::optional<topology::Catalog>> MapFollower::load_pulled() {
   const auto message = TRY(wire::decode<wire::NodeMessage>(*stored));
   const auto* push = std::get_if<wire::MapPush>(&message);
   if (push == nullptr) return fail(Code::corruption, "the stored cluster map has the wrong record type");
-  note_pulled(push->revision);
+  revision_ = std::max(revision_, push->revision);
   return std::optional(TRY(wire::decode_catalog(push->catalog)));
 }
 
-std::optional<topology::Catalog> MapFollower::read(Turn& turn) {
+// Follows the catalog key through the writes of this node's own `_system` replica, as they become
+// visible. A snapshot writes the map under another key, that of the state's next generation. Once a
+// batch switches to this generation, the map must be read again.
+void MapFollower::on_applied(const env::WriteBatch& batch, std::size_t first) {
+  static const std::string generation = wire::partition_meta_key(topology::system_partition, "generation");
+  for (std::size_t i = first; i < batch.size(); ++i) {
+    const auto entry = batch.at(i);
+    if (entry.kind != env::WriteBatch::Kind::put) continue;
+    if (entry.table == env::Table::state_cp && entry.key == store_key_) {
+      if (auto catalog = decode_map(batch.value_at(i))) offer(std::move(*catalog));
+    }
+    if (entry.table == env::Table::meta && entry.key == generation) read_in_next_round();
+  }
+}
+
+void MapFollower::read_in_next_round() {
+  loop_.run([this](Turn& turn) { read(turn); });
+}
+
+void MapFollower::read(Turn& turn) {
   const auto stored = [&]() -> Result<std::optional<Bytes>> {
     store_key_ = TRY(catalog_store_key(turn));
     return turn.get(env::Table::state_cp, store_key_);
@@ -63,7 +82,9 @@ std::optional<topology::Catalog> MapFollower::read(Turn& turn) {
   if (!stored) {
     LOG_ERROR(env_.log, "node.catalog_unreadable", "{}; keeping the previous cluster map", stored.error().detail);
   }
-  return stored && *stored ? decode_map(**stored) : std::nullopt;
+  auto catalog = stored && *stored ? decode_map(**stored) : std::nullopt;
+  if (catalog) offer(std::move(*catalog));
+  limit_forgotten(turn);
 }
 
 std::optional<topology::Catalog> MapFollower::decode_map(const Bytes& stored) {
@@ -89,6 +110,18 @@ void MapFollower::limit_forgotten(Turn& turn) {
     return {};
   }();
   if (!recalled) LOG_ERROR(env_.log, "node.forgetting_goes_on", "{}", recalled.error().detail);
+}
+
+void MapFollower::offer(topology::Catalog catalog) {
+  if (catalog_ && catalog.epoch <= catalog_->epoch) return;
+  LOG_INFO(env_.log, "node.map", "epoch={} keyspaces={} members={}", catalog.epoch.value(), catalog.keyspaces.size(),
+           catalog.members.size());
+  const bool is_first = catalog_ == nullptr;
+  adopt(std::move(catalog));
+  // Others rely on the epoch that this node names. So it must be durable first: after a power loss
+  // the node would otherwise serve by an older map.
+  loop_.when_durable([this, epoch = catalog_->epoch] { set_durable(epoch); });
+  listener_(is_first);
 }
 
 void MapFollower::adopt(topology::Catalog catalog) {
@@ -166,6 +199,30 @@ std::optional<NodeId> MapFollower::next_pull() {
   return lag_.from;
 }
 
+void MapFollower::pull() {
+  const auto from = next_pull();
+  if (!from) return;
+  ++pulls_;
+  const wire::MapPull pull{.epoch = catalog_->epoch};
+  loop_.outbox().add(*from, env::Lane::control, PartitionId(), wire::encode_message(pull));
+  loop_.schedule_round();
+}
+
+void MapFollower::on_pull(NodeId from, const wire::MapPull& pull) {
+  if (!catalog_ || pull.epoch >= catalog_->epoch) return;
+  loop_.outbox().add(from, env::Lane::data, PartitionId(), encode_map());
+  loop_.schedule_round();
+}
+
+void MapFollower::on_push(NodeId from, const wire::MapPush& push, topology::Catalog catalog) {
+  if (catalog.epoch <= catalog_->epoch) return;
+  LOG_INFO(env_.log, "node.map_pulled", "epoch={} from={}", catalog.epoch.value(), to_string(from));
+  MARK(env_.recorder, "node.map_pulled");
+  loop_.run([record = wire::encode_message(push)](Turn& turn) { store_pulled(record, turn); });
+  revision_ = std::max(revision_, push.revision);
+  offer(std::move(catalog));
+}
+
 Bytes MapFollower::encode_map() const {
   return wire::encode_message(wire::MapPush{.revision = revision_, .catalog = wire::encode(*catalog_)});
 }
@@ -186,6 +243,18 @@ std::set<NodeId> MapFollower::reachable_without(const topology::Catalog& map) co
     if (lacks(id, map) && (id == options_.self || (view_ && view_->reaches(id)))) found.insert(id);
   }
   return found;
+}
+
+NodeCounters MapFollower::counters() const {
+  if (pulls_ == 0) return {};
+  return {{NodeCounter::map_pulls, pulls_}};
+}
+
+void MapFollower::check_invariants() const {
+  if (!catalog_) return;
+  ASSERT(view_ != nullptr);
+  ASSERT(view_->catalog == catalog_);
+  ASSERT(durable_epoch_ <= catalog_->epoch);
 }
 
 }  // namespace rift::node

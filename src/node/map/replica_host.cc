@@ -14,7 +14,7 @@ causal::Stamper make_stamper(const StartState& start) {
 
 // True if this node may bootstrap the group as an initial voter: the map names it a founder, with
 // this disk, and no replica of the group was removed here. A removed replica may have voted, and a
-// new one would not know of that vote. Only Node::found() bootstraps `_system`.
+// new one would not know of that vote. Only Joiner::found() bootstraps `_system`.
 Result<bool> may_found(const topology::Catalog& catalog, const topology::Keyspace& keyspace,
                        const topology::Partition& partition, NodeId self, Turn& turn) {
   if (keyspace.mode != Mode::cp || partition.id == topology::system_partition) return false;

@@ -1,5 +1,5 @@
 // The replicas that belong on this node's disk: decides which do, creates and opens them, and says
-// why one cannot run. ShardLoop runs what is opened here. Used by Node inside a Turn.
+// why one cannot run. ShardLoop runs what is opened here. Owned by ReplicaKeeper.
 #pragma once
 
 #include <map>
@@ -33,7 +33,7 @@ class ReplicaHost {
   std::vector<PartitionId> take_dropped(Turn& turn);
 
   // The replica belongs to a group that quorum recovery has replaced. It does not run, and its
-  // records stay until the new group is heard (recover.cc).
+  // records stay until the new group is heard (Recoverer).
   bool awaits_successor(PartitionId partition) const { return superseded_.contains(partition); }
   void end_wait_for_successor(PartitionId partition) { superseded_.erase(partition); }
   bool has_failed(PartitionId partition) const { return failed_.contains(partition); }

@@ -1,6 +1,6 @@
 // A direct failure detector: one ping to each peer per interval, without gossip and without help
 // from other nodes. Its result chooses routes and hints, and never changes ownership. Pure; used
-// by Liveness. Node sends the pings that tick() returns.
+// by Liveness. Pinger sends the pings that tick() returns.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // What pings tell this node: which members answer, whom those reach, whose disk is full, and
-// whether the clocks agree. Node sends the pings, passes in the answers, and publishes view() when
-// it has changed. Used on the shard's thread.
+// whether the clocks agree. Pinger sends the pings and passes in the answers. Node publishes view()
+// when it has changed. Used on the shard's thread.
 #pragma once
 
 #include <map>
@@ -27,6 +27,7 @@ class Liveness {
   const std::optional<topology::ClockSkew>& clock_skew() const { return clock_watch_.verdict(); }
   Duration reachable_age(Time now) const { return detector_.reachable_age(now); }
   std::vector<LinkStatus> links(Time now) const;
+  const std::vector<NodeId>& reachable() const { return detector_.reachable(); }
   std::vector<NodeId> unreached() const;  // the members that do not answer
 
   // Returns the pings to send, and whether view() has changed. Call it at next_ping().

@@ -1,6 +1,6 @@
 // The connections between nodes. Decides which nodes are accepted (by cluster, node id, disk id
 // and starts), what this node says about itself, and which addresses are dialled. The network port
-// does the work. Used by Node only.
+// does the work. Owned by Roster.
 #pragma once
 
 #include <map>

@@ -33,6 +33,7 @@ class Router {
   Farewells& farewells() { return farewells_; }
   // While it is not 0, clients are refused. See Peers::expelled_by().
   void set_expelled_by(NodeId peer) { expelled_by_ = peer; }
+  NodeId expelled_by() const { return expelled_by_; }
   void set_demanded(std::uint32_t protocol) { demanded_ = protocol; }  // see Peers::demands()
   bool demands(wire::Feature feature) const { return has_feature(demanded_, feature); }
   // It takes each opened txn that needs two phases, and must answer it through on_reply().

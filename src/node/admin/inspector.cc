@@ -1,5 +1,5 @@
-// Node: what its own disk holds, for people and for checks: pages of keys, all that is known of
-// one key, and the ledger of lost writes. No other node is asked.
+#include "node/admin/inspector.h"
+
 #include <algorithm>
 
 #include "base/coding.h"
@@ -7,7 +7,6 @@
 #include "cp/storage/large_values.h"
 #include "kv/map_age.h"
 #include "node/map/replica_factory.h"
-#include "node/node.h"
 #include "wire/keys.h"
 #include "wire/records.h"
 
@@ -24,26 +23,30 @@ KeptVersion kept(causal::Envelope envelope, bool is_omitted) {
           .value = std::move(envelope.payload)};
 }
 
-Result<const topology::Keyspace*> find_keyspace(const MapFollower& map, const std::string& name) {
-  if (!map.catalog()) return fail(Code::not_ready, "this node is not part of a cluster yet");
-  if (const topology::Keyspace* found = map.catalog()->find(name)) return found;
-  return fail(Code::unknown_keyspace, refuse_unknown_keyspace({}, name, map.age()).why);
-}
-
 }  // namespace
 
-void Node::inspect(std::string keyspace, std::string cursor, std::uint32_t keys_max, Done<InspectPage> done) {
-  const auto known = find_keyspace(map_, keyspace);
-  if (!known) return done(Failed(known.error()));
-  const topology::Keyspace* found = *known;
-  const std::size_t page = std::clamp<std::size_t>(keys_max, 1, limits::scan_page_keys_max);
-  done(inspect_page(*found, cursor, page));
+Inspector::Inspector(const Context& context, const Parts& parts, std::uint64_t incarnation)
+    : loop_(context.loop),
+      map_(context.map),
+      replicas_(parts.replicas),
+      transactions_(parts.transactions),
+      dumps_(context.loop, context.env.storage, incarnation) {}
+
+Result<const topology::Keyspace*> Inspector::find_keyspace(const std::string& name) const {
+  if (!map_.catalog()) return fail(Code::not_ready, "this node is not part of a cluster yet");
+  if (const topology::Keyspace* found = map_.catalog()->find(name)) return found;
+  return fail(Code::unknown_keyspace, refuse_unknown_keyspace({}, name, map_.age()).why);
+}
+
+Result<InspectPage> Inspector::inspect(const std::string& keyspace, const std::string& cursor, std::uint32_t keys_max) {
+  const topology::Keyspace* found = TRY(find_keyspace(keyspace));
+  return inspect_page(*found, cursor, std::clamp<std::size_t>(keys_max, 1, limits::scan_page_keys_max));
 }
 
 // The cursor is the store key at which to continue: the partitions are in the order of their store
 // keys. `next` is empty after the last one.
-Result<InspectPage> Node::inspect_page(const topology::Keyspace& keyspace, const std::string& cursor,
-                                       std::size_t keys_max) {
+Result<InspectPage> Inspector::inspect_page(const topology::Keyspace& keyspace, const std::string& cursor,
+                                            std::size_t keys_max) {
   const env::Table table = keyspace.mode == Mode::cp ? env::Table::state_cp : env::Table::state_ap;
   InspectPage page;
   std::size_t bytes = 0;
@@ -69,52 +72,41 @@ Result<InspectPage> Node::inspect_page(const topology::Keyspace& keyspace, const
   return page;
 }
 
-void Node::reclaim(bool starts, Done<env::Reclaiming> done) {
-  if (starts) env_.storage.reclaim();
-  done(env_.storage.reclaiming());
-}
-
-void Node::inspect_key(std::string keyspace, Bytes key, Done<KeyView> done) {
-  const auto known = find_keyspace(map_, keyspace);
-  if (!known) return done(Failed(known.error()));
-  const topology::Keyspace* found = *known;
+Result<KeyView> Inspector::inspect_key(const std::string& keyspace, const Bytes& key) {
+  const topology::Keyspace* found = TRY(find_keyspace(keyspace));
   if (key.empty() || key.size() > limits::key_bytes_max)
-    return done(fail(Code::invalid, "a key must be 1 to 4096 bytes long"));
+    return fail(Code::invalid, "a key must be 1 to 4096 bytes long");
   const topology::Partition& partition = topology::place(*found, key.view());
-  auto view = read_key(*found, partition, key.view(), loop_.reader());
-  if (view) {
-    for (const ReplicaStatus& replica : loop_.statuses()) {
-      if (replica.partition != partition.id) continue;
-      view->role = replica.role;
-      view->leader = replica.leader;
-      view->applied = replica.applied;
-      view->pending = replica.pending;
-    }
-    if (replicas_.has_failed(partition.id)) view->role = ReplicaRole::stopped;
+  KeyView view = TRY(read_key(*found, partition, key.view(), loop_.reader()));
+  for (const ReplicaStatus& replica : loop_.statuses()) {
+    if (replica.partition != partition.id) continue;
+    view.role = replica.role;
+    view.leader = replica.leader;
+    view.applied = replica.applied;
+    view.pending = replica.pending;
   }
-  done(std::move(view));
+  if (replicas_.has_failed(partition.id)) view.role = ReplicaRole::stopped;
+  return view;
 }
 
-void Node::dump(DumpRequest request, Done<DumpPage> done) {
-  const auto known = find_keyspace(map_, request.keyspace);
-  if (!known) return done(Failed(known.error()));
-  if (request.action != DumpAction::pause) return done(dumps_.serve(**known, request));
-  transactions_.pause((*known)->id, request.holder, request.pause);
-  done(DumpPage());
+Result<DumpPage> Inspector::dump(const DumpRequest& request) {
+  const topology::Keyspace* found = TRY(find_keyspace(request.keyspace));
+  if (request.action != DumpAction::pause) return dumps_.serve(*found, request);
+  transactions_.pause(found->id, request.holder, request.pause);
+  return DumpPage();
 }
 
-void Node::conflicts(std::string keyspace, std::string cursor, std::uint32_t losses_max, Done<LossPage> done) {
-  const auto known = find_keyspace(map_, keyspace);
-  if (!known) return done(Failed(known.error()));
-  const topology::Keyspace* found = *known;
+Result<LossPage> Inspector::conflicts(const std::string& keyspace, const std::string& cursor,
+                                      std::uint32_t losses_max) {
+  const topology::Keyspace* found = TRY(find_keyspace(keyspace));
   if (found->mode == Mode::cp)
-    return done(
-        fail(Code::invalid, "'" + keyspace + "' is a cp keyspace, which has no conflicts: Raft orders all its writes"));
-  done(loss_page(*found, cursor, std::clamp<std::size_t>(losses_max, 1, limits::scan_page_keys_max)));
+    return fail(Code::invalid,
+                "'" + keyspace + "' is a cp keyspace, which has no conflicts: Raft orders all its writes");
+  return loss_page(*found, cursor, std::clamp<std::size_t>(losses_max, 1, limits::scan_page_keys_max));
 }
 
-Result<LossPage> Node::loss_page(const topology::Keyspace& keyspace, const std::string& cursor,
-                                 std::size_t losses_max) {
+Result<LossPage> Inspector::loss_page(const topology::Keyspace& keyspace, const std::string& cursor,
+                                      std::size_t losses_max) {
   // Begin at the oldest row: from the start of the table, the scan would step over all deleted
   // rows. Losses that are too old are still shown: only the writing of later ones deletes them.
   env::Range rest = wire::ledger_range(replicas_.ledger().oldest(), WallTime::max());

@@ -1,13 +1,13 @@
-// Node: quorum recovery, after an operator has accepted a loss (topology/loss.h). The map says
-// which groups start again, how often each has done so, and from which survivor. Each node does
-// its part when it adopts that map. Only `_system` differs: without its majority no map can be
-// written, so it is recovered first, by the operator's call.
+#include "node/admin/recoverer.h"
+
+#include <memory>
+#include <variant>
+
 #include <fmt/format.h>
 
 #include "base/node_list.h"
 #include "cp/members/quorum_recovery.h"
 #include "cp/repair/repair.h"
-#include "node/node.h"
 
 namespace rift::node {
 namespace {
@@ -24,14 +24,22 @@ topology::AcceptedLoss carried_over(topology::AcceptedLoss loss, const topology:
 
 }  // namespace
 
-void Node::recover(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
-  if (!ready_ || !map_.catalog()) return done(fail(Code::not_ready, "this node is not part of a cluster yet"));
+Recoverer::Recoverer(const Context& context, MapEditor& editor, ReplicaKeeper& replicas)
+    : env_(context.env),
+      options_(context.options),
+      loop_(context.loop),
+      map_(context.map),
+      editor_(editor),
+      replicas_(replicas) {}
+
+void Recoverer::recover(topology::AcceptedLoss loss, MapEditor::Done done) {
+  if (!map_.catalog()) return done(fail(Code::not_ready, "this node is not part of a cluster yet"));
   if (loss.lost.empty() && !loss.survivors.empty()) return recover_damaged(std::move(loss), std::move(done));
   recover_groups(std::move(loss), std::move(done));
 }
 
 // No member is lost. The operator has chosen this node's damaged replica of one partition.
-void Node::recover_damaged(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
+void Recoverer::recover_damaged(topology::AcceptedLoss loss, MapEditor::Done done) {
   if (loss.survivors.size() != 1 || loss.survivors.begin()->second != options_.self)
     return done(
         fail(Code::invalid, "without lost nodes, a recovery must name one replica of the node that receives it"));
@@ -44,7 +52,7 @@ void Node::recover_damaged(topology::AcceptedLoss loss, Done<topology::Catalog> 
   });
 }
 
-Result<Mode> Node::accept_damage(const topology::AcceptedLoss& loss, Turn& turn) {
+Result<Mode> Recoverer::accept_damage(const topology::AcceptedLoss& loss, Turn& turn) {
   const PartitionId id = loss.survivors.begin()->first;
   const topology::Partition* partition = map_.catalog()->partition(id);
   if (partition == nullptr) return fail(Code::invalid, "the recovery plan refers to a partition that does not exist");
@@ -73,13 +81,13 @@ Result<Mode> Node::accept_damage(const topology::AcceptedLoss& loss, Turn& turn)
   return Mode::cp;
 }
 
-void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
+void Recoverer::recover_groups(topology::AcceptedLoss loss, MapEditor::Done done) {
   if (auto next = topology::accept_loss(*map_.catalog(), loss); !next) return done(std::move(next));
   const auto survivor = loss.survivors.find(topology::system_partition);
   if (survivor == loss.survivors.end()) {
-    return change_catalog(
+    return editor_.edit_until_heard(
         [loss = std::move(loss)](const topology::Catalog& catalog) { return topology::accept_loss(catalog, loss); },
-        once_heard(std::move(done)));
+        std::move(done));
   }
   if (survivor->second != options_.self) {
     return done(fail(Code::invalid, fmt::format("the keyspace _system must be recovered on the node whose replica was "
@@ -95,7 +103,7 @@ void Node::recover_groups(topology::AcceptedLoss loss, Done<topology::Catalog> d
 // Records the loss after `_system` was recovered here. The new group also commits the changes at
 // the end of this node's log, so the map may be newer than the plan. It is too late to refuse then:
 // unless the map names the lost members, they could return and continue the old group.
-void Node::write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done) {
+void Recoverer::write_loss(topology::AcceptedLoss loss, MapEditor::Done done) {
   const auto is_plan_outdated = std::make_shared<bool>(false);
   const auto accept = [loss = std::move(loss), is_plan_outdated](const topology::Catalog& catalog) {
     *is_plan_outdated = catalog.epoch != loss.epoch;
@@ -108,12 +116,12 @@ void Node::write_loss(topology::AcceptedLoss loss, Done<topology::Catalog> done)
                                          "Keep the lost nodes stopped, and repeat the command",
                                          why)));
   };
-  change_catalog(accept, once_heard(answer));
+  editor_.edit_until_heard(accept, answer);
 }
 
 // Recovers `_system` before the map says so: write_loss() raises Partition::refounded afterwards.
 // If the call is repeated after an interruption, the group that was already made is kept.
-Result<void> Node::recover_system(Turn& turn) {
+Result<void> Recoverer::recover_system(Turn& turn) {
   const topology::Keyspace& system = *map_.catalog()->find(topology::system_keyspace_name);
   const topology::Partition& partition = system.partitions.front();
   const std::uint32_t times = partition.refounded + 1;
@@ -123,34 +131,38 @@ Result<void> Node::recover_system(Turn& turn) {
   if (!is_damaged && replica != nullptr && replica->status().leader != NodeId())
     return fail(Code::invalid, "the keyspace _system needs no recovery: it has a quorum and a leader");
   TRY(recover_quorum_here(partition, times, turn));
-  start_replica(system, partition, turn);
+  replicas_.start(system, partition, turn);
   turn.begin(PartitionId());  // the job goes on for the node itself
   return {};
 }
 
-Result<void> Node::recover_quorum_here(const topology::Partition& partition, std::uint32_t times, Turn& turn) {
+Result<void> Recoverer::recover_quorum_here(const topology::Partition& partition, std::uint32_t times, Turn& turn) {
   turn.begin(partition.id);
   auto founded = recover_quorum(partition, options_.self, times, turn);
   if (!founded) turn.abandon();  // everything stays as it was
   turn.end();
   if (!founded) return founded;
-  drop_replica(partition.id, Code::no_leader, "the Raft group is restarting for quorum recovery");
+  replicas_.stop(partition.id, {Code::no_leader, "the Raft group is restarting for quorum recovery"});
   MARK(env_.recorder, "node.refounded");
   counters_.add(NodeCounter::refoundings);
   return {};
 }
 
-void Node::follow_recoveries(Turn& turn) {
+void Recoverer::follow_map(Turn& turn) {
+  const MapEpoch epoch = map_.catalog()->epoch;
+  bool has_failed = false;
   for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
     for (const topology::Partition& partition : keyspace.partitions) {
       if (partition.refounded == 0) continue;
       const auto followed = follow_recovery(partition, turn);
       if (followed) continue;
+      has_failed = true;
       counters_.add(NodeCounter::refoundings_failed);
       LOG_ERROR(env_.log, "node.refounding_failed", "{}: {}", topology::partition_name(keyspace, partition),
                 followed.error().detail);
     }
   }
+  if (!has_failed) followed_ = epoch;
   turn.begin(PartitionId());  // the job goes on for the node itself
 }
 
@@ -158,35 +170,36 @@ void Node::follow_recoveries(Turn& turn) {
 //
 // The others hold data of a group that has ended. But the survivor may fail, and until the new
 // group is heard, their data may be all that is left. So they stop, and start again as learners
-// when a leader of the new group speaks (on_successor_message()). A survivor that is recovering
+// when a leader of the new group speaks (on_unhosted_message()). A survivor that is recovering
 // from a data loss does the same: it cannot tell whether it has already made the new group, and
 // what it has promised since.
 //
 // No leader will speak to a node that is neither the survivor nor an owner. So it removes its
 // replica at once.
-Result<void> Node::follow_recovery(const topology::Partition& partition, Turn& turn) {
+Result<void> Recoverer::follow_recovery(const topology::Partition& partition, Turn& turn) {
   if (!TRY(is_superseded(partition, turn))) return {};
   const bool is_accepted = TRY(cp::is_damage_accepted(partition.id, partition.refounded, turn));
   if (partition.survivor == options_.self && (is_accepted || !TRY(is_recovering(partition.id, turn)))) {
     auto founded = recover_quorum_here(partition, partition.refounded, turn);
-    if (!founded) drop_replica(partition.id, Code::no_leader, "quorum recovery of the Raft group failed on this node");
+    if (!founded)
+      replicas_.stop(partition.id, {Code::no_leader, "quorum recovery of the Raft group failed on this node"});
     return founded;
   }
   if (!holds(partition.owners, options_.self)) return restart_as_learner(partition, turn);
-  drop_replica(partition.id, Code::no_leader, "another node is recovering the Raft group");
+  replicas_.stop(partition.id, {Code::no_leader, "another node is recovering the Raft group"});
   return {};
 }
 
 // Only a leader sends appends and heartbeats. They prove that the new group exists, and that its
 // state is newer than what this disk holds.
-void Node::on_successor_message(PartitionId id, std::uint64_t generation, const Bytes& bytes) {
-  if (!replicas_.awaits_successor(id)) return;
+void Recoverer::on_unhosted_message(PartitionId id, std::uint64_t generation, const Bytes& bytes) {
+  if (!replicas_.host().awaits_successor(id)) return;
   const auto decoded = wire::decode<wire::CpMessage>(bytes);
   const auto* raft = decoded ? std::get_if<raft::Message>(&*decoded) : nullptr;
   if (raft == nullptr ||
       !(std::holds_alternative<raft::Append>(*raft) || std::holds_alternative<raft::Heartbeat>(*raft)))
     return;
-  replicas_.end_wait_for_successor(id);
+  replicas_.host().end_wait_for_successor(id);
   loop_.run([this, id, generation](Turn& turn) {
     const topology::Partition* partition = map_.catalog()->partition(id);
     const auto followed = [&]() -> Result<void> {
@@ -195,24 +208,34 @@ void Node::on_successor_message(PartitionId id, std::uint64_t generation, const 
       return restart_as_learner(*partition, turn);
     }();
     if (!followed) LOG_ERROR(env_.log, "node.refounding_failed", "{}", followed.error().detail);
-    start_missing_replicas(turn);
+    replicas_.start_missing(turn);
   });
 }
 
-Result<void> Node::restart_as_learner(const topology::Partition& partition, Turn& turn) {
+Result<void> Recoverer::restart_as_learner(const topology::Partition& partition, Turn& turn) {
   // Keep this mark: the disk may have forgotten votes in the new group too.
   const bool recovering = TRY(is_recovering(partition.id, turn));
   MARK(env_.recorder, "node.began_anew");
   turn.begin(partition.id);
-  remove_stored_replica(partition.id, Code::wrong_node, "the Raft group was recovered without this replica", turn);
+  replicas_.remove(partition.id, {Code::wrong_node, "the Raft group was recovered without this replica"}, turn);
   auto begun = holds(partition.owners, options_.self) ? bootstrap_learner(partition, turn) : Result<void>();
   if (!begun) turn.abandon();  // the old replica stays on the disk, until a later message or map
   if (begun && recovering) mark_recovering(partition.id, turn);
   turn.end();
   if (!begun) return begun;
   // The state of `_system` begins again at the first generation.
-  if (partition.id == topology::system_partition) read_map(turn);
+  if (partition.id == topology::system_partition) map_.read(turn);
   return {};
+}
+
+void Recoverer::check_invariants() const {
+  if (!map_.catalog() || map_.catalog()->epoch != followed_) return;
+  for (const auto& [name, keyspace] : map_.catalog()->keyspaces) {
+    for (const topology::Partition& partition : keyspace.partitions) {
+      if (partition.refounded == 0 || !loop_.hosts(partition.id)) continue;
+      ASSERT(times_refounded(loop_.generation(partition.id)) >= partition.refounded);
+    }
+  }
 }
 
 }  // namespace rift::node
