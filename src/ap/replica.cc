@@ -2,95 +2,19 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
+#include "ap/admission.h"
 #include "ap/read/scan_page.h"
 #include "ap/repair/gaps.h"
 #include "ap/storage/states.h"
 #include "base/overloaded.h"
-#include "kv/token.h"
-#include "wire/keys.h"
 
 namespace rift::ap {
-namespace {
-
-// remove_ap_replica() in node/map/replica_factory.cc deletes this record by name.
-constexpr std::string_view low_water_name = "all_acked";
-
-Response refuse_verb(const Request& request) {
-  switch (request.verb) {
-    case Verb::cas:
-    case Verb::txn:
-    case Verb::lock:
-    case Verb::unlock:
-      return refuse(request.id, Code::unsupported,
-                    "an ap keyspace does not support compare-and-set, transactions or locks, because its replicas "
-                    "accept writes independently",
-                    "use a cp keyspace");
-    case Verb::resolve:
-      return refuse(request.id, Code::unsupported,
-                    "an ap keyspace does not store operation ids, so it cannot look up the outcome of an earlier write",
-                    "read the key back, or use a cp keyspace");
-    case Verb::get:
-    case Verb::put:
-    case Verb::del:
-    case Verb::increment:
-    case Verb::del_range:
-    case Verb::multi_get:
-    case Verb::scan:
-    case Verb::watch:
-    case Verb::compact:
-    case Verb::add:
-    case Verb::remove:
-    case Verb::expire:
-    case Verb::verify:
-    case Verb::two_phase:
-      break;
-  }
-  return refuse(request.id, Code::unsupported,
-                "an ap keyspace does not support range deletes, watches or compaction, because it has no ordered "
-                "history of writes",
-                "use a cp keyspace");
-}
-
-// Refuses a version in Request::seen that no node can have given to a client.
-std::optional<Response> refuse_token(const Request& request, const causal::Stamper& stamper) {
-  if (request.seen == Version{}) return std::nullopt;
-  const causal::Stamp seen = stamp_of(request.seen);
-  if (plausible(seen) && !stamper.never_issued(seen.dot)) return std::nullopt;
-  return refuse(request.id, Code::invalid,
-                fmt::format("the read token {} refers to a version that {} never wrote", token_text(request.seen),
-                            to_string(seen.dot.node)),
-                "pass the token of an earlier response unchanged, or omit it");
-}
-
-// The messages that a fallback replica takes: copies for the owners, questions about what it
-// holds, and replies. A coordinator with another map may take it for an owner, and wait for it.
-bool is_for_fallbacks(const wire::ApMessage& message) {
-  const auto is_copy = [](const wire::Store& store) {
-    return store.reason != wire::StoreReason::hint && store.reason != wire::StoreReason::sync;
-  };
-  if (const auto* store = std::get_if<wire::Store>(&message)) return is_copy(*store);
-  if (const auto* batch = std::get_if<wire::Stores>(&message)) return std::ranges::all_of(batch->stores, is_copy);
-  if (std::holds_alternative<wire::SumsQuery>(message) || std::holds_alternative<wire::StoreAcks>(message)) return true;
-  return std::holds_alternative<wire::StoreAck>(message) || std::holds_alternative<wire::HintWant>(message) ||
-         std::holds_alternative<wire::Versions>(message) || std::holds_alternative<wire::VersionsReply>(message) ||
-         std::holds_alternative<wire::Fetch>(message) || std::holds_alternative<wire::FetchReply>(message);
-}
-
-// A coordinator sends these for a client that waits.
-bool is_for_client(const wire::ApMessage& message) {
-  if (std::holds_alternative<wire::Stores>(message)) return true;
-  const auto* store = std::get_if<wire::Store>(&message);
-  return store != nullptr ? store->reason == wire::StoreReason::write : std::holds_alternative<wire::Versions>(message);
-}
-
-}  // namespace
 
 ApReplica::ApReplica(const Options& options)
     : core_(options),
       hints_(core_),
       writes_(core_, hints_),
+      low_water_(core_, writes_),
       queries_(core_, writes_),
       staleness_(core_),
       reads_(core_, hints_, staleness_),
@@ -115,11 +39,7 @@ Result<std::unique_ptr<ApReplica>> ApReplica::create(const Options& options, con
 
 Result<void> ApReplica::open(Turn& turn) {
   core_.next_call_id = turn.random().next();
-  const auto saved = TRY(turn.get(env::Table::meta, wire::partition_meta_key(core_.options.partition, low_water_name)));
-  if (saved) low_water_ = causal::Hlc(TRY(wire::decode_u64(*saved)));
-  // The low-water stamp may come from a peer's clock and exceed this node's clock ceiling. A write
-  // stamped below it would get no hint after the next crash.
-  core_.options.stamper->keep_above(low_water_);
+  TRY(low_water_.open(turn));
   TRY(core_.horizon.open(turn));
   TRY(core_.records.sums().open(turn));
   TRY(core_.records.damage().open(turn));
@@ -129,7 +49,7 @@ Result<void> ApReplica::open(Turn& turn) {
   // and no owner relies on what its disk may have lost.
   if (core_.placement.owner()) {
     if (core_.options.unclean_start) hint_everything(turn);
-    TRY(resync_.open(since_low_water(), turn));
+    TRY(resync_.open(low_water_.unsure_since(), turn));
   }
   TRY(take_gap(core_, turn));
   if (std::exchange(core_.has_new_damage, false)) resync_.recover(turn);
@@ -141,19 +61,12 @@ Result<void> ApReplica::open(Turn& turn) {
   return {};
 }
 
-// Bare wall clocks may have stamped later writes below the low-water stamp. With durability
-// `none` the stamp does not tell what was lost. Both cases need everything.
-causal::Hlc ApReplica::since_low_water() const {
-  const bool tells = !core_.placement.keyspace().wall_clock && core_.placement.durable();
-  return tells ? low_water_ : causal::Hlc();
-}
-
 // The pending table is lost, so it is unknown which owners lack which writes. Add a bulk hint for
 // every owner. Then the low-water stamp may rise, so the next unclean stop need not repeat the
 // work.
 void ApReplica::hint_everything(Turn& turn) {
   for (const NodeId owner : *core_.placement.owners()) {
-    if (owner != core_.self()) hints_.add_bulk_hint(turn, owner, since_low_water());
+    if (owner != core_.self()) hints_.add_bulk_hint(turn, owner, low_water_.unsure_since());
   }
   core_.changed_at = core_.options.stamper->latest();
 }
@@ -174,10 +87,7 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
     turn.reply(refuse(request.id, Code::not_ready, "this replica has stopped: " + *stopped_, "use another replica"));
     return {};
   }
-  auto refused = refuse_as_fallback(request);
-  if (!refused) refused = refuse_any(request);
-  if (!refused) refused = refuse_token(request, *core_.options.stamper.lock());
-  if (refused) {
+  if (auto refused = refuse_request(core_, request)) {
     turn.reply(std::move(*refused));
     return {};
   }
@@ -194,7 +104,7 @@ Result<void> ApReplica::submit_one(const Request& request, Turn& turn) {
     case Verb::increment:
       return submit_write(request, turn);
     case Verb::scan:
-      return scan_page(core_, reads_, request, turn);
+      return scan_page(core_, request, turn);
     case Verb::cas:
     case Verb::resolve:
     case Verb::del_range:
@@ -233,24 +143,6 @@ Result<void> ApReplica::submit_write(const Request& request, Turn& turn) {
 Result<void> ApReplica::submit_gathered(Turn& turn) {
   for (const Request& request : reads_.take_gathered()) TRY(writes_.submit(request, causal::Stamp(), turn));
   return {};
-}
-
-std::optional<Response> ApReplica::refuse_as_fallback(const Request& request) const {
-  const Placement& placement = core_.placement;
-  if (placement.owner() && !placement.joins(core_.self())) return std::nullopt;
-  if (placement.serves() && may_use_fallback(request.verb, request.level, placement.sloppy()) &&
-      placement.may_store(core_.self()))
-    return std::nullopt;
-  return refuse(request.id, Code::wrong_node, "this node is not a replica of the key",
-                "refresh the cluster map and retry");
-}
-
-std::optional<Response> ApReplica::refuse_any(const Request& request) const {
-  if (request.level != Level::any || !core_.placement.keyspace().atomic) return std::nullopt;
-  return refuse(request.id, Code::unsupported,
-                core_.options.name +
-                    " belongs to a linearizable (--atomic) ap keyspace, where every write needs a quorum of replicas",
-                "write with MAJORITY");
 }
 
 void ApReplica::receive(NodeId from, env::Lane, const Bytes& message, Turn& turn) {
@@ -453,7 +345,7 @@ void ApReplica::cancel(std::span<const RequestId> requests, Turn& turn) {
 void ApReplica::drain(Turn& turn) {
   if (stopped_) return;
   const auto result = writes_.drain(turn);
-  if (result) save_low_water(turn, true);
+  if (result) low_water_.save(turn);
   finish(result, turn);
 }
 
@@ -476,7 +368,7 @@ void ApReplica::finish(Result<void> result, Turn& turn) {
   if (std::exchange(core_.has_new_damage, false)) resync_.recover(turn);
   writes_.flush_copies(turn);
   resync_.tell_done(turn);
-  save_low_water(turn, false);
+  low_water_.save_if_due(turn);
   mark_round(turn);
   arm(turn);
   if (core_.options.check_invariants && core_.placement.serves()) check_invariants();
@@ -489,35 +381,20 @@ void ApReplica::mark_round(Turn& turn) {
   turn.when_durable({*round, ceiling.bits()});
 }
 
-// The low-water stamp limits what must be sent again after an unclean stop. Writing it late only
-// causes more work; writing it early would lose writes.
-void ApReplica::save_low_water(Turn& turn, bool now) {
-  if (!core_.placement.owner() || core_.changed_at <= low_water_ || (!now && turn.now().steady < low_water_due_))
-    return;
-  low_water_due_ = turn.now().steady + core_.options.timers.low_water_interval;
-  const causal::Hlc reached = writes_.low_water();
-  if (reached <= low_water_) return;
-  low_water_ = reached;
-  turn.put(env::Table::meta, wire::partition_meta_key(core_.options.partition, low_water_name),
-           wire::encode_u64(low_water_.bits()));
-}
-
 void ApReplica::arm(Turn& turn) {
   const auto alive = [this](std::uint64_t call_id) {
     return writes_.waits(call_id) || queries_.waits(call_id) || reads_.waits(call_id);
   };
-  Time first =
-      std::min({core_.deadlines.next(alive), delivery_.next(turn.now().steady), resync_.next(), anti_entropy_.next(),
-                sweeper_.next(turn.now()), staleness_.next(), mender_.next(turn.now().steady)});
-  if (core_.placement.owner() && core_.changed_at > low_water_)
-    first = std::min(first, std::max(low_water_due_, turn.now().steady + Deadlines::grid));
+  const Time now = turn.now().steady;
+  const Time first = std::min({core_.deadlines.next(alive), delivery_.next(now), resync_.next(), anti_entropy_.next(),
+                               sweeper_.next(turn.now()), staleness_.next(), mender_.next(now), low_water_.next(now)});
   if (first >= armed_) return;
   armed_ = first;
   turn.wake_at(first);
 }
 
 void ApReplica::check_invariants() const {
-  ASSERT(low_water_ <= core_.options.stamper->latest());
+  low_water_.check_invariants();
   core_.horizon.check_invariants();
   hints_.check_invariants();
   writes_.check_invariants();

@@ -4,9 +4,9 @@
 // them. An atomic keyspace has no fallback replicas. There is no leader. When the partition moves,
 // the replica changes its role in place.
 //
-// The work is done by the parts (Writes, WriteQueries, Reads, HintDelivery, Resync, Answers,
-// AntiEntropy, Sweeper, Mender, Staleness); this class passes each call to them. Made by node's
-// replica factory; called by the shard loop.
+// The work is done by the parts (Writes, LowWater, WriteQueries, Reads, HintDelivery, Resync,
+// Answers, AntiEntropy, Sweeper, Mender, Staleness). This class passes to them each call that
+// admission.h lets in. Made by node's replica factory; called by the shard loop.
 #pragma once
 
 #include <memory>
@@ -19,6 +19,7 @@
 #include "ap/repair/anti_entropy.h"
 #include "ap/repair/mender.h"
 #include "ap/repair/resync.h"
+#include "ap/write/low_water.h"
 #include "ap/write/write_queries.h"
 #include "ap/write/writes.h"
 #include "replica/replica.h"
@@ -66,13 +67,9 @@ class ApReplica final : public Replica {
   // `bytes`: the size of the message.
   Result<void> handle(NodeId from, const wire::ApMessage& message, std::size_t bytes, Turn& turn);
   Result<void> on_versions_answer(NodeId from, const wire::VersionsReply& reply, Turn& turn);
-  // Refuses a request that this node, which is not an owner, may not take as a fallback replica.
-  std::optional<Response> refuse_as_fallback(const Request& request) const;
-  std::optional<Response> refuse_any(const Request& request) const;
   Result<void> on_stores(NodeId from, std::span<const wire::Store> stores, Turn& turn);
   Result<void> on_durable(const Mark& mark, Turn& turn);
   Result<void> on_ack(NodeId from, const wire::StoreAck& ack, Turn& turn);
-  causal::Hlc since_low_water() const;
   void hint_everything(Turn& turn);
   Result<void> let_go(Turn& turn);
   Result<void> run_deadlines(Turn& turn);
@@ -82,12 +79,12 @@ class ApReplica final : public Replica {
   void report_damage(ReplicaStatus& status) const;
   void report_repair(ReplicaStatus& status) const;
   void mark_round(Turn& turn);
-  void save_low_water(Turn& turn, bool now);
   void arm(Turn& turn);
 
   Core core_;
   HintBook hints_;
   Writes writes_;
+  LowWater low_water_;
   WriteQueries queries_;
   Staleness staleness_;
   Reads reads_;
@@ -97,11 +94,7 @@ class ApReplica final : public Replica {
   AntiEntropy anti_entropy_;
   Sweeper sweeper_;
   Mender mender_;
-  Time armed_ = Time::max();  // the next tick that was asked for
-  // Writes::low_water(), as last written to disk: every write of this node up to here has reached
-  // all owners or has hints.
-  causal::Hlc low_water_;
-  Time low_water_due_{};
+  Time armed_ = Time::max();            // the next tick that was asked for
   std::optional<std::string> stopped_;  // the reason, if the replica has stopped
 };
 

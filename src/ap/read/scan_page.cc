@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "ap/read/read_responses.h"
 #include "ap/storage/states.h"
 #include "replica/scan_page.h"
 #include "wire/keys.h"
@@ -10,7 +11,7 @@ namespace rift::ap {
 namespace {
 
 // Returns false if the page would skip a damaged key.
-Result<bool> fill(Core& core, const Reads& reads, const Request& request, Results& results, Turn& turn) {
+Result<bool> fill(Core& core, const Request& request, Results& results, Turn& turn) {
   static const Operands none;
   const Operands& asked = request.operands ? *request.operands : none;
   const auto is_in_range = [&](ByteView key) {
@@ -33,7 +34,7 @@ Result<bool> fill(Core& core, const Reads& reads, const Request& request, Result
       }
       const causal::Envelope& envelope = *slot.held;
       const bool is_wanted =
-          envelope.kind == causal::Kind::value && !reads.has_ended(envelope, turn) && is_in_range(slot.key());
+          envelope.kind == causal::Kind::value && !has_expired(core, envelope, turn.now()) && is_in_range(slot.key());
       if (!page.take(slot.key(), version_of(envelope.stamp), envelope.payload, is_wanted)) return true;
       if (!is_wanted || !envelope.is_state || asked.keys_only) continue;
       results.items.back().value = {};
@@ -68,7 +69,7 @@ std::optional<Response> refuse_scan(const Core& core, const Request& request) {
 
 }  // namespace
 
-Result<void> scan_page(Core& core, const Reads& reads, const Request& request, Turn& turn) {
+Result<void> scan_page(Core& core, const Request& request, Turn& turn) {
   if (auto refused = refuse_scan(core, request)) {
     turn.reply(std::move(*refused));
     return {};
@@ -76,7 +77,7 @@ Result<void> scan_page(Core& core, const Reads& reads, const Request& request, T
   ++core.counters.scans;
   Response response;
   response.id = request.id;
-  if (!TRY(fill(core, reads, request, response.results.emplace(), turn))) {
+  if (!TRY(fill(core, request, response.results.emplace(), turn))) {
     turn.reply(core.refuse_damaged(request.id));
     return {};
   }

@@ -8,12 +8,12 @@
 // rows.
 #pragma once
 
-#include "ap/read/reads.h"
+#include "ap/core.h"
 
 namespace rift::ap {
 
 // Replies to `request`. Refuses levels above ONE, atomic keyspaces, and scans on an owner that is
 // catching up.
-Result<void> scan_page(Core& core, const Reads& reads, const Request& request, Turn& turn);
+Result<void> scan_page(Core& core, const Request& request, Turn& turn);
 
 }  // namespace rift::ap

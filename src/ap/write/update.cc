@@ -71,7 +71,7 @@ std::optional<Response> refuse_for_policy(const Request& request, const Core& co
 
 Result<Update> Update::prepare(const Core& core, const Request& request, const Slot& slot) {
   Update update(core);
-  update.deletes_damage_ = slot.is_damaged();  // Writes refuses every other write to such a slot
+  update.deletes_damage_ = slot.is_damaged();  // LocalWriter refuses every other write to it
   const Merge policy = core.placement.keyspace().merge;
   if (slot.held) update.state_ = TRY(wire::decode_state(slot.held->payload));
   // An absent counter has nothing to retire, and was never purged.

@@ -1,5 +1,5 @@
 // One write to a key with siblings, a set or a counter: turns the stored state into the next one.
-// It has two steps, because a write that is refused must not get a stamp. Used by Writes.
+// It has two steps, because a write that is refused must not get a stamp. Used by LocalWriter.
 #pragma once
 
 #include "ap/core.h"

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "ap/write/write_refusals.h"
 #include "base/node_list.h"
 
 namespace rift::ap {
@@ -15,7 +16,7 @@ std::size_t bytes_of(const Request& request) { return request.key.size() + reque
 }  // namespace
 
 Result<void> WriteQueries::submit(const Request& request, Turn& turn) {
-  if (auto refused = writes_.refusal(request, turn)) {
+  if (auto refused = refuse_write(core_, request, turn)) {
     turn.reply(std::move(*refused));
     return {};
   }
