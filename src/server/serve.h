@@ -1,6 +1,6 @@
-// Runs one node as a process, for `rift serve`. It reads the configuration, creates and connects
-// all parts, prints one JSON line once it listens, and stops cleanly on SIGTERM or SIGINT. Called
-// from the main thread.
+// Runs one node as a process, for `rift serve`. It reads the configuration, starts a Server
+// (server.h), and stops it cleanly on SIGTERM or SIGINT. If the store needs a salvage, it starts
+// another. Each prints one JSON line once it listens. Called from the main thread.
 #pragma once
 
 #include <string>
