@@ -100,12 +100,13 @@ rift_module(chaos_lab_host COLD DIR chaos/lab_host
                          DEPS client admin cluster rpc server chaos_load chaos_fault chaos_experiment chaos_live chaos_lab
                          PRIVATE nlohmann_json::nlohmann_json)
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
-                         common/read_text
+                         data/read_text
                 DEPS rows table env topology kv access health caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
                      chaos_lab chaos_lab_host chaos_search chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
+include(commands)     # the list of the commands of src/cli
 include(experiments)  # the files of chaos/experiment, inside the program
 include(lab)          # and those of the lab's page
 include(recipes)      # and the recipes for other stores

@@ -1,4 +1,4 @@
-#include "cli/commands.h"
+#include "cli/app.h"
 #include "server/allocator.h"
 #include "transport/channel.h"
 

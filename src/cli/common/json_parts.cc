@@ -3,15 +3,10 @@
 #include <algorithm>
 #include <string_view>
 
-#include <nlohmann/json.hpp>
-
 #include "base/utf8.h"
-#include "cli/common/output.h"
 
 namespace rift::cli {
 namespace {
-
-using json = nlohmann::ordered_json;
 
 constexpr std::string_view base64_letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
@@ -32,20 +27,18 @@ std::string base64(std::string_view bytes) {
 
 }  // namespace
 
-json json_number(std::uint64_t value) { return std::to_string(value); }
+Json json_number(std::uint64_t value) { return std::to_string(value); }
 
-json json_moment(WallTime at) {
+Json json_moment(WallTime at) {
   if (at == WallTime()) return nullptr;
   return json_number(static_cast<std::uint64_t>(at.time_since_epoch().count()));
 }
 
-json json_nodes(const std::vector<NodeId>& nodes) {
-  json value = json::array();
-  for (const NodeId node : nodes) value.push_back(node.value());
-  return value;
+Json json_nodes(const std::vector<NodeId>& nodes) {
+  return Json::array_of(nodes, [](NodeId node) { return node.value(); });
 }
 
-json json_version(const Version& version) {
+Json json_version(const Version& version) {
   return {{"create_revision", json_number(version.create_revision.value())},
           {"modify_revision", json_number(version.modify_revision.value())},
           {"version", json_number(version.version)},
@@ -55,14 +48,11 @@ json json_version(const Version& version) {
           {"dot_sequence", json_number(version.dot_sequence)}};
 }
 
-void write_json(const json& value) { write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace)); }
-
-void put_bytes(json& object, const std::string& name, ByteView bytes) {
-  const std::string text(bytes);
-  if (is_utf8(text)) {
-    object[name] = text;
+void put_bytes(Json& object, std::string_view name, ByteView bytes) {
+  if (is_utf8(bytes)) {
+    object.set(name, bytes);
   } else {
-    object[name + "_base64"] = base64(bytes);
+    object.set(std::string(name) + "_base64", base64(bytes));
   }
 }
 

@@ -1,14 +1,11 @@
 #include "cli/common/progress.h"
 
 #include <errno.h>
-#include <unistd.h>
 
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
 #include <utility>
-
-#include "cli/commands.h"
 
 namespace rift::cli {
 namespace {
@@ -19,10 +16,8 @@ constexpr const char* clear_line = "\r\x1b[K";
 
 }  // namespace
 
-bool shows_progress(Format format) { return format == Format::text && is_terminal(STDERR_FILENO); }
-
-Progress::Progress(Format format, std::function<std::string()> line) : line_(std::move(line)) {
-  if (shows_progress(format)) thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+Progress::Progress(const Console& console, std::function<std::string()> line) : line_(std::move(line)) {
+  if (console.shows_progress()) thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
 }
 
 Progress::~Progress() {

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "base/mutex.h"
-#include "cli/common/output.h"
+#include "cli/command/console.h"
 
 namespace rift::cli {
 
@@ -15,7 +15,7 @@ class Progress {
  public:
   // Calls `line` about twice a second, on a separate thread, for the text to show. `line` may lock
   // a mutex that other threads hold while they call tell().
-  Progress(Format format, std::function<std::string()> line);
+  Progress(const Console& console, std::function<std::string()> line);
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
@@ -31,8 +31,6 @@ class Progress {
   bool is_shown_ GUARDED_BY(mutex_) = false;
   std::jthread thread_;  // not started if no progress is shown
 };
-
-bool shows_progress(Format format);
 
 // Replaces the leading "rift" of a command with the name by which this program was called:
 // "./build/rift demo --auto".

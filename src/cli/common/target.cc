@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <CLI/CLI.hpp>
 
 #include <atomic>
 #include <cstdlib>
@@ -10,11 +9,10 @@
 
 #include "base/address.h"
 #include "base/limits.h"
+#include "base/node_name.h"
+#include "base/printable.h"
 #include "base/slow_line.h"
-#include "chaos/live/network.h"
-#include "chaos/report/words.h"
-#include "cli/common/empty_word.h"
-#include "cli/common/wait_line.h"
+#include "base/units.h"
 #include "client/admin.h"
 #include "cluster/folder_lock.h"
 #include "cluster/plan.h"
@@ -23,6 +21,7 @@
 namespace rift::cli {
 namespace {
 
+constexpr const char* default_deadline = "5s";
 constexpr auto reach_limit = std::chrono::seconds(2);
 constexpr auto endpoint_call_limit = std::chrono::milliseconds(1500);
 // With --via no other node may be asked. A node that still refuses after an election timeout will
@@ -82,7 +81,7 @@ Result<std::string> pin_of(const Target& target) {
     TRY(check_endpoint(target.via));
     return target.via;
   }
-  if (const auto node = chaos::live::parse_node(target.via)) return address_of(target, *node);
+  if (const auto node = parse_node(target.via)) return address_of(target, *node);
   const topology::Catalog catalog = TRY(any_catalog(target));
   const std::vector<NodeId> nodes = TRY(nodes_named(target.via, catalog));
   const auto active = std::ranges::find_if(nodes, [&](NodeId node) { return topology::is_active(catalog, node); });
@@ -92,10 +91,9 @@ Result<std::string> pin_of(const Target& target) {
 void print_trace(const Response& response) {
   std::string text;
   for (const Trace::Step& step : response.trace->steps)
-    text += fmt::format("{:>9.3f} ms  {:<4} {}\n", to_milliseconds(step.at), to_string(step.node),
-                        chaos::report::printable(step.what));
-  if (!response.trace->traceparent.empty())
-    text += "traceparent " + chaos::report::printable(response.trace->traceparent) + "\n";
+    text +=
+        fmt::format("{:>9.3f} ms  {:<4} {}\n", to_milliseconds(step.at), to_string(step.node), printable(step.what));
+  if (!response.trace->traceparent.empty()) text += "traceparent " + printable(response.trace->traceparent) + "\n";
   say(stderr, text);
 }
 
@@ -114,7 +112,29 @@ void learn_leaders(Client& client, const std::string& name, Duration limit) {
   }
 }
 
+void add_nodes_and_deadline(Command& command, Target& target) {
+  command
+      .add("--endpoints", target.endpoints, "Nodes to connect to, as host:port,host:port (default: the local cluster)")
+      .comma_separated()
+      .from_variable("RIFT_ENDPOINTS")
+      .not_empty("the local cluster");
+  command
+      .add("--via", target.via,
+           "Send requests only to this node, even if it is not the leader or a replica: n3, host:port, or a region "
+           "for its first node")
+      .not_empty("any node")
+      .offers(Offer::nodes);
+  command
+      .add("--deadline", target.deadline,
+           "Request timeout. The default is extended for large values, and cut to 1.5 s if the node chosen with "
+           "--via keeps rejecting the request")
+      .default_text = default_deadline;
+  use_credentials_for(command, target);
+}
+
 }  // namespace
+
+Result<Duration> Target::time_limit() const { return parse_duration(deadline.value_or(default_deadline)); }
 
 std::string Target::flag() const {
   if (endpoints.empty()) return cluster.flag();
@@ -122,7 +142,7 @@ std::string Target::flag() const {
 }
 
 Result<std::vector<NodeId>> nodes_named(const std::string& name, const topology::Catalog& catalog) {
-  const auto named = chaos::live::parse_node(name);
+  const auto named = parse_node(name);
   if (named) return std::vector{*named};
   std::map<std::string, std::vector<NodeId>> regions;
   for (const auto& [node, member] : catalog.members) {
@@ -135,44 +155,40 @@ Result<std::vector<NodeId>> nodes_named(const std::string& name, const topology:
   return rift::fail(Code::invalid, why);
 }
 
-void add_client_region(CLI::App& app, Target& target) {
-  CLI::Option* region = app.add_option("--region", target.region,
-                                       "The client's region: its replicas are asked first, and only they count at "
-                                       "local_majority (default: that of the first node that responds)");
-  refuse_empty(region->envname("RIFT_REGION"), "the region of the first node that responds");
+void add_client_region(Command& command, Target& target) {
+  command
+      .add("--region", target.region,
+           "The client's region: its replicas are asked first, and only they count at local_majority (default: that "
+           "of the first node that responds)")
+      .from_variable("RIFT_REGION")
+      .not_empty("the region of the first node that responds")
+      .offers(Offer::regions);
 }
 
-void add_target(CLI::App& app, Target& target) {
-  CLI::Option* endpoints = app.add_option("--endpoints", target.endpoints,
-                                          "Nodes to connect to, as host:port,host:port (default: the local cluster)")
-                               ->delimiter(',')
-                               ->envname("RIFT_ENDPOINTS");
-  refuse_empty(endpoints, "the local cluster");
-  refuse_empty(app.add_option("--via", target.via,
-                              "Send requests only to this node, even if it is not the leader or a replica: n3, "
-                              "host:port, or a region for its first node"),
-               "any node");
-  target.deadline_option = app.add_option("--deadline", target.deadline,
-                                          "Request timeout. The default is extended for large values, and cut to 1.5 s "
-                                          "if the node chosen with --via keeps rejecting the request")
-                               ->capture_default_str();
-  const CLI::Option* keyspace = app.get_option_no_throw("--ks");
-  const bool has_no_single_answer =
-      app.get_name() == "watch" || app.get_name() == "inspect" || app.get_name() == "export";
-  if (keyspace != nullptr && keyspace->get_required() && !has_no_single_answer) {
-    app.add_flag("--explain", target.explains,
-                 "Print a trace of the request on stderr: the steps of each replica, with timings");
-    target.keyspace_option = keyspace;
-    add_client_region(app, target);
-  }
-  add_cluster_choice(app, target.cluster);
+// A local cluster has no TLS. But a token counts there too, so that roles can be tried out.
+void use_credentials_for(Command& command, const Target& target) {
+  command.uses_credentials = [&target] { return !target.is_local() || std::getenv("RIFT_TLS") == nullptr; };
 }
 
-void add_survey_target(CLI::App& app, Target& target) {
-  add_target(app, target);
-  app.get_option("--via")->description(
-      "Get the member list from this node (n3, host:port or a region), then query every member");
-  target.deadline_option->description(deadline_without_effect);
+void add_target(Command& command, Target& target) {
+  add_nodes_and_deadline(command, target);
+  add_cluster_choice(command, target.cluster);
+}
+
+void add_request_target(Command& command, Target& target, const std::string& keyspace) {
+  add_nodes_and_deadline(command, target);
+  command.add("--explain", target.explains,
+              "Print a trace of the request on stderr: the steps of each replica, with timings");
+  target.keyspace = &keyspace;
+  add_client_region(command, target);
+  add_cluster_choice(command, target.cluster);
+}
+
+void add_survey_target(Command& command, Target& target) {
+  add_target(command, target);
+  command.flag("--via").help =
+      "Get the member list from this node (n3, host:port or a region), then query every member";
+  command.flag("--deadline").help = deadline_without_effect;
 }
 
 Result<std::vector<std::string>> endpoints_of(const Target& target) {
@@ -182,15 +198,14 @@ Result<std::vector<std::string>> endpoints_of(const Target& target) {
 }
 
 Result<std::unique_ptr<Client>> connect(const Target& target) {
-  const Duration deadline = TRY(parse_duration(target.deadline));
+  const Duration deadline = TRY(target.time_limit());
   if (deadline <= Duration::zero()) return rift::fail(Code::invalid, "--deadline must be greater than zero");
   ClientOptions options{.endpoints = {}, .deadline = deadline, .connect_deadline = deadline};
   options.endpoints = TRY(endpoints_of(target));
   if (!target.via.empty()) options.pin = options.endpoints.front();
-  const bool is_deadline_set = target.deadline_option != nullptr && target.deadline_option->count() > 0;
   // The time that deadline_for() adds is for the transfer of large values, not for waiting while
   // nodes refuse.
-  if (!is_deadline_set) options.refusal_patience = options.pin.empty() ? deadline : pinned_patience;
+  if (!target.deadline) options.refusal_patience = options.pin.empty() ? deadline : pinned_patience;
   options.region = target.region;
   options.prefers_one_node = false;  // the next command should ask the same owner
   const char* traceparent = std::getenv("TRACEPARENT");
@@ -202,20 +217,19 @@ Result<std::unique_ptr<Client>> connect(const Target& target) {
     if (*is_shown) print_trace(trace);
   };
   auto client = TRY(Client::connect(std::move(options)));
-  if (target.via.empty()) learn_leaders(*client, target.keyspace_option->as<std::string>(), deadline / 4);
+  if (target.via.empty()) learn_leaders(*client, *target.keyspace, deadline / 4);
   *is_shown = true;
   return client;
 }
 
-Result<std::unique_ptr<Client>> connect(const Target& target, Format format) {
-  return wait_for(format, target.via.empty() ? "any node" : target.via, [&] { return connect(target); });
+Result<std::unique_ptr<Client>> connect(const Target& target, const Console& console) {
+  return console.wait_for(target.via.empty() ? "any node" : target.via, [&] { return connect(target); });
 }
 
 Duration deadline_for(const Target& target, std::size_t bytes) {
   // connect() refuses a --deadline that is no duration.
-  const Duration allowed = parse_duration(target.deadline).value_or(Duration::zero());
-  const bool is_deadline_set = target.deadline_option != nullptr && target.deadline_option->count() > 0;
-  return is_deadline_set ? allowed : allowed + time_on_slow_line(bytes);
+  const Duration allowed = target.time_limit().value_or(Duration::zero());
+  return target.deadline ? allowed : allowed + time_on_slow_line(bytes);
 }
 
 Result<std::string> admin_endpoint(const Target& target) {

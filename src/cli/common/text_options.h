@@ -2,14 +2,13 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/text_file.h"
 
-namespace CLI {
-class App;
-}
-
 namespace rift::cli {
+
+class Command;
 
 struct TextOptions {
   std::string path;        // "-" is standard input; empty: --file is not set
@@ -18,7 +17,7 @@ struct TextOptions {
 };
 
 // Adds --file, --encoding and --exact.
-void add_text_options(CLI::App& app, TextOptions& options, const std::string& file_help);
+void add_text_options(Command& command, TextOptions& options, std::string_view file_help);
 
 // Inline, so that the fuzzer can read files without the command-line library.
 inline Result<TextFile> open_text(const TextOptions& options) {

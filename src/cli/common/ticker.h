@@ -7,7 +7,7 @@
 #include <chrono>
 #include <string>
 
-#include "cli/common/output.h"
+#include "cli/command/streams.h"
 
 namespace rift::cli {
 

@@ -1,5 +1,4 @@
 // `rift add` and `rift remove`: change the elements of a set.
-#include <CLI/CLI.hpp>
 
 #include "cli/data/key_command.h"
 
@@ -17,29 +16,38 @@ Result<caller::Operation> set_operation(const SetOptions& options) {
   return operation;
 }
 
-void add_set_command(CLI::App& app, Context& context, Verb verb, const CommandHelp& help) {
-  const auto options = std::make_shared<SetOptions>();
-  options->verb = verb;
-  CLI::App& command = add_key_command(app, help, *options);
-  command.add_option("elements", options->elements, "Elements")->required();
-  add_seen_option(command, *options);
-  add_target(command, options->target);
-  add_format(command, context);
-  command.callback(
-      [&context, options] { context.exit = run_key_call(context, *options, {.operation = set_operation(*options)}); });
+Output change_set(const SetOptions& options, const Console& console) {
+  const Show show{.name = options.verb == Verb::add ? "add" : "remove", .value = ValueShown::never};
+  return run_key_call(options, console, {.operation = set_operation(options), .show = show});
+}
+
+Command on_set(Verb verb, const About& about) {
+  Command command(about);
+  auto& options = command.runs(change_set);
+  options.verb = verb;
+  add_key(command, options);
+  command.add("elements", options.elements, "Elements").required();
+  add_seen(command, options);
+  add_target_and_format(command, options);
+  return command;
 }
 
 }  // namespace
 
-void add_set_commands(CLI::App& app, Context& context) {
-  add_set_command(app, context, Verb::add,
-                  {.name = "add",
-                   .description = "Add elements to a set (ap keyspaces with --merge set)",
-                   .example = "rift add --ks carts cart:7 milk tea"});
-  add_set_command(app, context, Verb::remove,
-                  {.name = "remove",
-                   .description = "Remove elements from a set; a concurrent add wins",
-                   .example = "rift remove --ks carts cart:7 tea"});
+Command add_command() {
+  return on_set(Verb::add, {.name = "add",
+                            .group = HelpGroup::data,
+                            .position = 110,
+                            .summary = "Add elements to a set (ap keyspaces with --merge set)",
+                            .example = "rift add --ks carts cart:7 milk tea"});
+}
+
+Command remove_command() {
+  return on_set(Verb::remove, {.name = "remove",
+                               .group = HelpGroup::data,
+                               .position = 120,
+                               .summary = "Remove elements from a set; a concurrent add wins",
+                               .example = "rift remove --ks carts cart:7 tea"});
 }
 
 }  // namespace rift::cli

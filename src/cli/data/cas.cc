@@ -1,5 +1,4 @@
 // `rift cas`: writes one key if a condition holds.
-#include <CLI/CLI.hpp>
 
 #include "cli/data/key_command.h"
 
@@ -8,23 +7,19 @@ namespace {
 
 struct CasOptions : KeyOptions {
   std::string value;
-  std::string expected;
-  std::uint64_t if_version = 0;
+  std::optional<std::string> expected;
+  std::optional<std::uint64_t> if_version;
   bool absent = false;
-  CLI::Option* expect_option = nullptr;
-  CLI::Option* version_option = nullptr;
 };
 
 Result<Condition> condition_of(const CasOptions& options) {
-  const bool by_value = options.expect_option->count() > 0;
-  const bool by_version = options.version_option->count() > 0;
-  if (static_cast<int>(by_value) + static_cast<int>(by_version) + static_cast<int>(options.absent) != 1) {
+  const int conditions = int{options.expected.has_value()} + int{options.if_version.has_value()} + int{options.absent};
+  if (conditions != 1)
     return rift::fail(Code::invalid, "cas needs exactly one of --expect VALUE, --if-version N or --absent");
-  }
-  Condition condition{.kind = Condition::Kind::absent, .version = options.if_version, .value = Bytes(options.expected)};
-  if (by_value) condition.kind = Condition::Kind::value;
-  if (by_version) condition.kind = Condition::Kind::version;
-  return condition;
+  if (options.expected)
+    return Condition{.kind = Condition::Kind::value, .version = 0, .value = Bytes(*options.expected)};
+  const auto kind = options.absent ? Condition::Kind::absent : Condition::Kind::version;
+  return Condition{.kind = kind, .version = options.if_version.value_or(0), .value = {}};
 }
 
 Result<caller::Operation> cas_operation(const CasOptions& options) {
@@ -33,24 +28,27 @@ Result<caller::Operation> cas_operation(const CasOptions& options) {
   return operation;
 }
 
+Output run_cas(const CasOptions& options, const Console& console) {
+  return run_key_call(options, console, {.operation = cas_operation(options), .show = {.name = "cas"}});
+}
+
 }  // namespace
 
-void add_cas(CLI::App& app, Context& context) {
-  const auto options = std::make_shared<CasOptions>();
-  const CommandHelp help{.name = "cas",
-                         .description = "Compare and set (cp keyspaces)",
-                         .example = "rift cas --ks bank acct:1 90 --expect 100"};
-  CLI::App& command = add_key_command(app, help, *options);
-  command.add_option("value", options->value, "Value")->required();
-  options->expect_option = command.add_option("--expect", options->expected, "Write only if the key has this value");
-  options->version_option =
-      add_number(command, "--if-version", options->if_version, "Write only if the key has this modify revision");
-  command.add_flag("--absent", options->absent, "Write only if the key does not exist");
-  add_ttl_option(command, *options);
-  add_target(command, options->target);
-  add_format(command, context);
-  command.callback(
-      [&context, options] { context.exit = run_key_call(context, *options, {.operation = cas_operation(*options)}); });
+Command cas_command() {
+  Command command({.name = "cas",
+                   .group = HelpGroup::data,
+                   .position = 80,
+                   .summary = "Compare and set (cp keyspaces)",
+                   .example = "rift cas --ks bank acct:1 90 --expect 100"});
+  auto& options = command.runs(run_cas);
+  add_key(command, options);
+  command.add("value", options.value, "Value").required();
+  command.add("--expect", options.expected, "Write only if the key has this value");
+  command.add_exact("--if-version", options.if_version, "Write only if the key has this modify revision");
+  command.add("--absent", options.absent, "Write only if the key does not exist");
+  add_expiry(command, options);
+  add_target_and_format(command, options);
+  return command;
 }
 
 }  // namespace rift::cli

@@ -1,10 +1,13 @@
 // What the commands on the data of one keyspace share. Main thread only.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <string>
 
+#include "cli/common/flags.h"
 #include "cli/common/target.h"
+#include "cli/data/reply.h"
 
 namespace rift::cli {
 
@@ -15,22 +18,21 @@ struct DataOptions {
   Duration max_staleness{};
 };
 
-struct CommandHelp {
-  const char* name;
-  const char* description;
-  const char* example;
+// The command must also have --level.
+void add_staleness(Command& command, DataOptions& options);
+// The flags that each of these commands ends with: those of the target, and the format.
+void add_target_and_format(Command& command, DataOptions& options);
+
+// Connects and calls `use`, or says why that is impossible.
+Output with_client(const DataOptions& options, const Console& console,
+                   const std::function<Output(Client&, Level)>& use);
+
+class Stopwatch {
+ public:
+  Duration elapsed() const { return std::chrono::steady_clock::now() - start_; }
+
+ private:
+  std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
 };
-
-// Adds a command that has --ks. `options` must live as long as `app`.
-CLI::App& add_data_command(CLI::App& app, const CommandHelp& help, DataOptions& options);
-CLI::Option* add_level_option(CLI::App& command, std::string& level);
-// The command must have --level already.
-void add_staleness_option(CLI::App& command, DataOptions& options);
-
-// Shows an error that the parser could not detect, and returns Exit::usage.
-Exit refuse_arguments(const Context& context, const Error& error);
-
-// Connects and calls `use`, or shows why that is impossible.
-Exit with_client(const Context& context, const DataOptions& options, const std::function<Exit(Client&, Level)>& use);
 
 }  // namespace rift::cli

@@ -119,17 +119,14 @@ std::string with_remedy(const Target& target, const std::string& hint) {
   return remedy + "   |   " + hint;
 }
 
-Exit show_connect_error(const Context& context, const Target& target, const Error& error) {
+Output connect_refusal(const Target& target, const Error& error) {
   if (error.code == Code::denied)
-    return show_error(context.format, error,
-                      "set RIFT_TOKEN to a valid token, or RIFT_TOKEN_FILE to a file that contains one; an "
-                      "administrator creates tokens with `rift auth add NAME`");
-  // Starting a cluster does not help against an unknown region.
-  const bool may_be_region = error.code == Code::invalid && !target.region.empty();
-  const bool may_be_node = error.code == Code::invalid && !target.via.empty();
-  const Exit exit =
-      show_error(context.format, error, may_be_region || may_be_node ? "" : with_remedy(target, try_cluster(target)));
-  return error.code == Code::invalid ? Exit::usage : exit;
+    return refusal(error,
+                   "set RIFT_TOKEN to a valid token, or RIFT_TOKEN_FILE to a file that contains one; an "
+                   "administrator creates tokens with `rift auth add NAME`");
+  if (error.code != Code::invalid) return refusal(error, with_remedy(target, try_cluster(target)));
+  // Starting a cluster does not help against an unknown region or node.
+  return usage_error(error, target.region.empty() && target.via.empty() ? try_cluster(target) : "");
 }
 
 std::string hint_for(const Target& target, const QualifiedKey& key, const Answer& reply) {

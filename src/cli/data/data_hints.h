@@ -24,8 +24,7 @@ std::string try_cluster(const Target& target);
 // `hint`, preceded by the command that restarts or resumes the node of --via if the local
 // supervisor has stopped or paused it.
 std::string with_remedy(const Target& target, const std::string& hint);
-// Shows why no client could be made, and returns the exit code: a flag that makes no sense is a
-// usage error.
-Exit show_connect_error(const Context& context, const Target& target, const Error& error);
+// Why no client could be made. A flag that makes no sense is a usage error.
+Output connect_refusal(const Target& target, const Error& error);
 
 }  // namespace rift::cli

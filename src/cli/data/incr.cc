@@ -1,10 +1,5 @@
 // `rift incr`: adds to a number.
-#include <chrono>
 
-#include <CLI/CLI.hpp>
-
-#include "cli/common/empty_word.h"
-#include "cli/common/wait_line.h"
 #include "cli/data/data_command.h"
 #include "cli/data/data_hints.h"
 #include "kv/token.h"
@@ -13,7 +8,7 @@ namespace rift::cli {
 namespace {
 
 struct IncrOptions : DataOptions {
-  std::vector<std::string> keys;  // exactly one
+  std::string key;
   std::int64_t delta = 1;
   std::string ttl;
   std::string request_id;
@@ -23,7 +18,7 @@ struct IncrOptions : DataOptions {
 Result<caller::Operation> increment_of(const IncrOptions& options) {
   caller::Operation operation{.keyspace = options.keyspace,
                               .verb = Verb::increment,
-                              .key = Bytes(options.keys.front()),
+                              .key = Bytes(options.key),
                               .operands = Operands{.delta = options.delta},
                               .request_id = options.request_id};
   if (!options.ttl.empty()) operation.operands->ttl = TRY(parse_lifetime(options.ttl));
@@ -40,47 +35,51 @@ void explain_request_id(Answer& answer) {
         refuse({}, Code::invalid, "this request id was used for another write", "a new --request-id");
 }
 
-Exit incr(const Context& context, const IncrOptions& options) {
+Output run_incr(const IncrOptions& options, const Console& console) {
   auto operation = increment_of(options);
-  if (!operation) return refuse_arguments(context, operation.error());
-  return with_client(context, options, [&](Client& client, Level level) {
-    const auto start = std::chrono::steady_clock::now();
+  if (!operation) return usage_error(operation.error());
+  return with_client(options, console, [&](Client& client, Level level) {
+    const Stopwatch stopwatch;
     operation->level = level;
-    Answer answer = wait_for(context.format, options.keyspace, [&] { return client.execute(*operation); });
+    Answer answer = console.wait_for(options.keyspace, [&] { return client.execute(*operation); });
     if (!options.request_id.empty()) explain_request_id(answer);
     add_fitting_verb(options.target, client, *operation, answer);
-    answer.hint = hint_for(options.target, {options.keyspace, options.keys.front()}, answer);
-    return show_response({.format = context.format,
-                          .verb = "incr",
-                          .took = std::chrono::steady_clock::now() - start,
-                          .with_token = !options.seen.empty()},
-                         options.keys.front(), answer);
+    answer.hint = hint_for(options.target, {options.keyspace, options.key}, answer);
+    const Show show{.name = "incr",
+                    .key = options.key,
+                    .took = stopwatch.elapsed(),
+                    .value = ValueShown::always,
+                    .is_read = true,
+                    .with_token = !options.seen.empty()};
+    return reply_output(console, show, answer);
   });
 }
 
 }  // namespace
 
-void add_incr(CLI::App& app, Context& context) {
-  const auto options = std::make_shared<IncrOptions>();
-  const CommandHelp help{
-      .name = "incr",
-      .description = "Increment a number (cp keyspaces, or ap with --merge counter)",
-      .example = "rift incr --ks bank stock --by=-3   |   rift incr --ks likes post:7 --request-id ann-7"};
-  CLI::App& command = add_data_command(app, help, *options);
-  command.add_option("key", options->keys, "Key; a missing key starts at 0")->required()->expected(1);
-  add_number(command, "--by", options->delta, "Amount to add; may be negative");
-  command.add_option("--ttl", options->ttl, "Expire the key after this time: 10s, 5m (cp keyspaces)");
-  refuse_empty(command.add_option("--request-id", options->request_id,
-                                  "Idempotency key: retries with the same id and KEY increment only once. The id is "
-                                  "remembered for at least two minutes"),
-               "that every call increments");
-  refuse_empty(
-      command.add_option("--seen", options->seen, "Read token from an earlier response for this key (ap keyspaces)"),
-      "no read token");
-  add_level_option(command, options->level);
-  add_target(command, options->target);
-  add_format(command, context);
-  command.callback([&context, options] { context.exit = incr(context, *options); });
+Command incr_command() {
+  Command command(
+      {.name = "incr",
+       .group = HelpGroup::data,
+       .position = 90,
+       .summary = "Increment a number (cp keyspaces, or ap with --merge counter)",
+       .example = "rift incr --ks bank stock --by=-3   |   rift incr --ks likes post:7 --request-id ann-7"});
+  auto& options = command.runs(run_incr);
+  add_keyspace(command, options.keyspace);
+  command.add("key", options.key, "Key; a missing key starts at 0").required();
+  command.add_exact("--by", options.delta, "Amount to add; may be negative");
+  command.dash_advice = "--by -3 to subtract";
+  add_ttl(command, options.ttl, "Expire the key after this time: 10s, 5m (cp keyspaces)");
+  command
+      .add("--request-id", options.request_id,
+           "Idempotency key: retries with the same id and KEY increment only once. The id is remembered for at least "
+           "two minutes")
+      .not_empty("that every call increments");
+  command.add("--seen", options.seen, "Read token from an earlier response for this key (ap keyspaces)")
+      .not_empty("no read token");
+  add_level(command, options.level);
+  add_target_and_format(command, options);
+  return command;
 }
 
 }  // namespace rift::cli

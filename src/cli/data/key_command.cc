@@ -1,11 +1,5 @@
 #include "cli/data/key_command.h"
 
-#include <chrono>
-
-#include <CLI/CLI.hpp>
-
-#include "cli/common/empty_word.h"
-#include "cli/common/wait_line.h"
 #include "cli/data/context_text.h"
 #include "cli/data/data_hints.h"
 #include "client/diary.h"
@@ -13,34 +7,31 @@
 
 namespace rift::cli {
 
-CLI::App& add_key_command(CLI::App& app, const CommandHelp& help, KeyOptions& options) {
-  options.command = help.name;
-  CLI::App& command = add_data_command(app, help, options);
-  command.add_option("key", options.key, "Key")->required();
-  add_level_option(command, options.level);
-  return command;
+void add_key(Command& command, KeyOptions& options) {
+  add_keyspace(command, options.keyspace);
+  command.add("key", options.key, "Key").required();
+  add_level(command, options.level);
 }
 
-void add_ttl_option(CLI::App& command, KeyOptions& options) {
-  command.add_option("--ttl", options.ttl,
-                     "Expire the key after this time, never earlier: 10s, 5m. In ap keyspaces, expiry uses the node "
-                     "clocks, which may differ by 0.5 s");
+void add_expiry(Command& command, KeyOptions& options) {
+  add_ttl(command, options.ttl,
+          "Expire the key after this time, never earlier: 10s, 5m. In ap keyspaces, expiry uses the node clocks, "
+          "which may differ by 0.5 s");
 }
 
-CLI::Option* add_seen_option(CLI::App& command, KeyOptions& options) {
-  CLI::Option* seen = command.add_option("--seen", options.seen,
-                                         "Read token from an earlier response for this key (ap keyspaces). A read "
-                                         "returns that version or a newer one; a write is ordered after it");
-  refuse_empty(seen, "no read token");
-  return seen;
+Flag& add_seen(Command& command, KeyOptions& options) {
+  Flag& seen =
+      command.add("--seen", options.seen,
+                  "Read token from an earlier response for this key (ap keyspaces). A read returns that version "
+                  "or a newer one; a write is ordered after it");
+  return seen.not_empty("no read token");
 }
 
-CLI::Option* add_context_option(CLI::App& command, KeyOptions& options, const std::string& otherwise) {
-  CLI::Option* context = command.add_option(
+Flag& add_context(Command& command, KeyOptions& options, std::string_view otherwise) {
+  Flag& context = command.add(
       "--context", options.context,
       "Causal context printed by `rift get`: overwrite only the siblings (concurrent values) that it returned");
-  refuse_empty(context, otherwise);
-  return context;
+  return context.not_empty(otherwise);
 }
 
 Result<caller::Operation> key_operation(const KeyOptions& options, Verb verb, std::string value) {
@@ -59,25 +50,25 @@ Result<caller::Operation> key_operation(const KeyOptions& options, Verb verb, st
   return operation;
 }
 
-Exit run_key_call(const Context& context, const KeyOptions& options, const KeyCall& call) {
-  if (!call.operation) return refuse_arguments(context, call.operation.error());
+Output run_key_call(const KeyOptions& options, const Console& console, const KeyCall& call) {
+  if (!call.operation) return usage_error(call.operation.error());
   const caller::Operation& operation = *call.operation;
-  const auto start = std::chrono::steady_clock::now();
-  const auto client = connect(options.target, context.format);
+  const Stopwatch stopwatch;
+  const auto client = connect(options.target, console);
   if (!client) {
     client::Diary::note_unsent(operation, !options.target.via.empty(), client.error());
-    return show_connect_error(context, options.target, client.error());
+    return connect_refusal(options.target, client.error());
   }
-  const auto send = [&] { return call.send ? call.send(**client) : (*client)->execute(operation); };
-  Answer reply = call.shows_progress ? send() : wait_for(context.format, options.keyspace, send);
+  const auto execute = [&] { return (*client)->execute(operation); };
+  Answer reply = call.send ? call.send(**client) : console.wait_for(options.keyspace, execute);
   add_fitting_verb(options.target, **client, operation, reply);
   reply.hint = hint_for(options.target, {options.keyspace, options.key}, reply);
-  const Show show{.format = context.format,
-                  .verb = options.command,
-                  .took = std::chrono::steady_clock::now() - start,
-                  .with_token = !options.seen.empty(),
-                  .with_hlc = options.target.explains};
-  return call.show ? call.show(show, reply) : show_response(show, options.key, reply);
+  Show show = call.show;
+  show.key = options.key;
+  show.took = stopwatch.elapsed();
+  show.with_token = !options.seen.empty();
+  show.with_hlc = options.target.explains;
+  return call.finish ? call.finish(show, reply) : reply_output(console, show, reply);
 }
 
 }  // namespace rift::cli

@@ -8,7 +8,7 @@
 
 namespace rift::cli {
 
-Answer delete_in_steps(Client& client, const caller::Operation& start, ByteView end, Format format) {
+Answer delete_in_steps(Client& client, const caller::Operation& start, ByteView end, Console console) {
   std::atomic<std::uint64_t> steps = 0;
   std::atomic<std::uint64_t> deleted = 0;
   client::Batch batch(client.runner(), {.keyspace = start.keyspace, .level = start.level});
@@ -16,7 +16,7 @@ Answer delete_in_steps(Client& client, const caller::Operation& start, ByteView 
     deleted = keys;
     ++steps;
   };
-  const Progress line(format, [&] {
+  const Progress line(console, [&] {
     return fmt::format("{} deleted in {}", counted(deleted.load(), "key"), counted(steps.load(), "step"));
   });
   Answer answer = batch.runner.wait(
@@ -32,7 +32,7 @@ std::string PageReader::progress() const {
 Answer PageReader::next_page(caller::Scan& scan) {
   client::Batch batch(client_.runner(), {});
   batch.on_step = [this](std::uint64_t) { ++steps_; };
-  const Progress line(format_, [this] { return progress(); });
+  const Progress line(console_, [this] { return progress(); });
   Answer page = batch.runner.wait([&](Client::Callback done) { client::next_page(batch, scan, std::move(done)); });
   keys_ += page.results.ensure().items.size();
   if (page.code != Code::timeout) return page;

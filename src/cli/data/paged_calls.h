@@ -4,7 +4,7 @@
 
 #include <atomic>
 
-#include "cli/common/output.h"
+#include "cli/command/console.h"
 #include "client/client.h"
 
 namespace rift::cli {
@@ -12,11 +12,11 @@ namespace rift::cli {
 inline constexpr const char* step_deadline_hint = "--deadline 60s   (it applies to each step)";
 
 // Deletes from the key of `start` to before `end`.
-Answer delete_in_steps(Client& client, const caller::Operation& start, ByteView end, Format format);
+Answer delete_in_steps(Client& client, const caller::Operation& start, ByteView end, Console console);
 
 class PageReader {
  public:
-  PageReader(Client& client, Format format) : client_(client), format_(format) {}
+  PageReader(Client& client, Console console) : client_(client), console_(console) {}
   // As Client::next_page().
   Answer next_page(caller::Scan& scan);
 
@@ -24,7 +24,7 @@ class PageReader {
   std::string progress() const;
 
   Client& client_;
-  Format format_;
+  Console console_;
   std::atomic<std::uint64_t> steps_ = 0;
   std::atomic<std::uint64_t> keys_ = 0;
 };

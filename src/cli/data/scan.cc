@@ -1,7 +1,4 @@
 // `rift scan`: lists the keys of a range, page by page.
-#include <chrono>
-
-#include <CLI/CLI.hpp>
 
 #include "base/coding.h"
 #include "base/limits.h"
@@ -39,51 +36,57 @@ std::string look_ahead(PageReader& reader, caller::Scan& scan) {
   return scan.next_key().to_string();
 }
 
-Show page_display(const Context& context, const ScanOptions& options, std::chrono::steady_clock::time_point start,
-                  bool is_next) {
-  return {.format = context.format,
-          .verb = "scan",
-          .took = std::chrono::steady_clock::now() - start,
-          .keys_only = options.keys_only,
-          .is_next_page = is_next};
-}
-
 // Where the range begins, whether it was given as a prefix or as bounds.
 const std::string& first_of(const ScanOptions& options) {
   return options.prefix.empty() ? options.first : options.prefix;
 }
 
-// Shows the keys of an ap keyspace. They have no order, so a cursor says where to continue.
-Exit show_by_hash(const Context& context, const ScanOptions& options, PageReader& reader, caller::Scan& scan) {
-  std::uint64_t left = options.limit == 0 ? ~std::uint64_t{0} : options.limit;
-  Exit exit = Exit::done;
-  bool is_next = false;
+// Prints each page as it arrives.
+class PagePrinter {
+ public:
+  // Scans of ap keyspaces have no level above ONE, so there is none to advise.
+  PagePrinter(const ScanOptions& options, Console console)
+      : console_(console),
+        show_{.name = "scan", .key = first_of(options), .keys_only = options.keys_only, .advises_level = false} {}
+
+  Exit print(const Answer& page) {
+    show_.took = stopwatch_.elapsed();
+    const Exit exit = console_.print(reply_output(console_, show_, page));
+    show_.is_next_page = true;
+    stopwatch_ = {};
+    return exit;
+  }
+
+ private:
+  Console console_;
+  Show show_;
+  Stopwatch stopwatch_;
+};
+
+// Lists the keys of an ap keyspace. They have no order, so a cursor says where to continue.
+Output list_by_hash(std::uint64_t left, caller::Scan& scan, PageReader& reader, PagePrinter& printer) {
+  Output output;
   do {
-    const auto start = std::chrono::steady_clock::now();
     scan.limit_page(static_cast<std::uint32_t>(std::min<std::uint64_t>(left, limits::scan_page_keys_max)));
     Answer page = reader.next_page(scan);
     if (page.is_done()) {
       left -= page.results->items.size();
       page.results->next_key = Bytes(scan.cursor());
     }
-    exit = show_response(page_display(context, options, start, is_next), first_of(options), page);
-    is_next = true;
-  } while (exit == Exit::done && left > 0 && !scan.is_over());
-  if (exit == Exit::done && !scan.is_over())
-    tell("more keys follow: continue with --cursor {} or use --limit 0 to list all\n", scan.cursor());
-  return exit;
+    output.exit = printer.print(page);
+  } while (output.exit == Exit::done && left > 0 && !scan.is_over());
+  if (output.exit == Exit::done && !scan.is_over())
+    output.warn("more keys follow: continue with --cursor {} or use --limit 0 to list all", scan.cursor());
+  return output;
 }
 
-// Shows the keys of a cp keyspace. The next key says where to continue.
-Exit show_by_key(const Context& context, const ScanOptions& options, PageReader& reader, caller::Scan& scan) {
-  std::uint64_t left = options.limit == 0 ? ~std::uint64_t{0} : options.limit;
+// Lists the keys of a cp keyspace. The next key says where to continue.
+Output list_by_key(std::uint64_t left, caller::Scan& scan, PageReader& reader, PagePrinter& printer) {
   // Ask for one item more than is shown: its key is where the user can continue.
   scan.limit_page(static_cast<std::uint32_t>(std::min<std::uint64_t>(left, limits::scan_page_keys_max - 1) + 1));
-  Exit exit = Exit::done;
+  Output output;
   std::string next;
-  bool is_next = false;
   do {
-    const auto start = std::chrono::steady_clock::now();
     Answer page = reader.next_page(scan);
     if (page.is_done()) {
       next = cut_page(*page.results, left);
@@ -91,16 +94,15 @@ Exit show_by_key(const Context& context, const ScanOptions& options, PageReader&
       if (left == 0 && next.empty()) next = look_ahead(reader, scan);
       page.results->next_key = Bytes(next);
     }
-    exit = show_response(page_display(context, options, start, is_next), first_of(options), page);
-    is_next = true;
-  } while (exit == Exit::done && left > 0 && !scan.is_over());
-  if (exit == Exit::done && !next.empty())
-    tell("more keys follow, starting at {}; use --limit 0 to list all\n", shell_word(next));
-  return exit;
+    output.exit = printer.print(page);
+  } while (output.exit == Exit::done && left > 0 && !scan.is_over());
+  if (output.exit == Exit::done && !next.empty())
+    output.warn("more keys follow, starting at {}; use --limit 0 to list all", shell_word(next));
+  return output;
 }
 
-Exit scan(const Context& context, const ScanOptions& options) {
-  return with_client(context, options, [&](Client& client, Level level) {
+Output run_scan(const ScanOptions& options, const Console& console) {
+  return with_client(options, console, [&](Client& client, Level level) {
     auto scan = client.scan({.keyspace = options.keyspace,
                              .first = Bytes(first_of(options)),
                              .end = Bytes(options.prefix.empty() ? options.end : end_of_prefix(options.prefix)),
@@ -108,37 +110,37 @@ Exit scan(const Context& context, const ScanOptions& options) {
                              .level = level,
                              .cursor = options.cursor,
                              .max_staleness = options.max_staleness});
-    if (!scan) return show_error(context.format, scan.error(), "rift keyspace ls" + options.target.flag());
-    PageReader reader(client, context.format);
+    if (!scan) return refusal(scan.error(), "rift keyspace ls" + options.target.flag());
+    PageReader reader(client, console);
+    PagePrinter printer(options, console);
     // Ask the scan, not the client's map from before it: that may have lacked the keyspace.
-    return scan->is_by_hash() ? show_by_hash(context, options, reader, *scan)
-                              : show_by_key(context, options, reader, *scan);
+    const auto list = scan->is_by_hash() ? list_by_hash : list_by_key;
+    return list(options.limit == 0 ? ~std::uint64_t{0} : options.limit, *scan, reader, printer);
   });
 }
 
 }  // namespace
 
-void add_scan(CLI::App& app, Context& context) {
-  const auto options = std::make_shared<ScanOptions>();
-  const CommandHelp help{.name = "scan",
-                         .description = "List keys and values (cp: in key order; ap: in hash order)",
-                         .example = "rift scan --ks bank --prefix acct:   |   rift scan --ks bank acct:1 acct:5"};
-  CLI::App& command = add_data_command(app, help, *options);
-  CLI::Option* first = command.add_option("first", options->first, "First key of the range");
-  CLI::Option* end = command.add_option("end", options->end, "End of the range (exclusive)");
-  command.add_option("--prefix", options->prefix, "List only keys with this prefix")->excludes(first)->excludes(end);
-  command.add_option("--cursor", options->cursor,
-                     "Continue from the cursor that an earlier scan printed (ap keyspaces)");
-  add_number(command, "--limit", options->limit, "Maximum number of keys; 0 means no limit");
-  command.add_flag("--keys-only", options->keys_only, "Print keys without their values");
-  add_level_option(command, options->level)
-      ->description(
-          "Consistency level: one, majority (or quorum) or all (default: the keyspace's). Scans of ap keyspaces "
-          "support only level one");
-  add_staleness_option(command, *options);
-  add_target(command, options->target);
-  add_format(command, context);
-  command.callback([&context, options] { context.exit = scan(context, *options); });
+Command scan_command() {
+  Command command({.name = "scan",
+                   .group = HelpGroup::data,
+                   .position = 50,
+                   .summary = "List keys and values (cp: in key order; ap: in hash order)",
+                   .example = "rift scan --ks bank --prefix acct:   |   rift scan --ks bank acct:1 acct:5"});
+  auto& options = command.runs(run_scan);
+  add_keyspace(command, options.keyspace);
+  command.add("first", options.first, "First key of the range");
+  command.add("end", options.end, "End of the range (exclusive)");
+  command.add("--prefix", options.prefix, "List only keys with this prefix").excludes("first").excludes("end");
+  command.add("--cursor", options.cursor, "Continue from the cursor that an earlier scan printed (ap keyspaces)");
+  command.add_exact("--limit", options.limit, "Maximum number of keys; 0 means no limit");
+  command.add("--keys-only", options.keys_only, "Print keys without their values");
+  add_level(command, options.level,
+            "Consistency level: one, majority (or quorum) or all (default: the keyspace's). Scans of ap keyspaces "
+            "support only level one");
+  add_staleness(command, options);
+  add_target_and_format(command, options);
+  return command;
 }
 
 }  // namespace rift::cli

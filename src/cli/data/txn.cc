@@ -1,15 +1,9 @@
 // `rift txn`: compares keys, then runs one of two lists of steps atomically.
 #include <algorithm>
-#include <chrono>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
 
-#include "cli/commands.h"
-#include "cli/common/empty_word.h"
-#include "cli/common/target.h"
 #include "cli/common/text_options.h"
-#include "cli/common/wait_line.h"
 #include "cli/data/data_command.h"
 #include "cli/data/data_hints.h"
 #include "cli/data/txn_text.h"
@@ -18,10 +12,7 @@
 namespace rift::cli {
 namespace {
 
-struct TxnOptions {
-  Target target;
-  std::string keyspace;
-  std::string level;
+struct TxnOptions : DataOptions {
   std::string request_id;
   TextOptions file;
   std::vector<std::string> lines;
@@ -75,61 +66,73 @@ Answer send_txn(Client& client, const TxnOptions& options, const TxnRequest& req
   return answer;
 }
 
-Exit txn(const Context& context, const TxnOptions& options) {
-  std::size_t lines = 0;
-  const auto request = [&]() -> Result<TxnRequest> {
-    const auto statements = TRY(statements_of(options));
-    lines = statements.size();
-    return parse_txn(statements);
-  }();
-  const auto level = level_of(options.level);
-  if (!request || !level) {
-    show_error(context.format, request ? level.error() : request.error());
-    return Exit::usage;
-  }
-  const auto start = std::chrono::steady_clock::now();
-  const auto client = connect(options.target, context.format);
-  if (!client) return show_connect_error(context, options.target, client.error());
-  Answer answer =
-      wait_for(context.format, options.keyspace, [&] { return send_txn(**client, options, *request, *level); });
-  answer.hint = hint_for(options.target, {options.keyspace, telling_key(*request)}, answer);
-  if (answer.is_done() && answer.results) complete(*request, context.format, *answer.results);
-  const Show show{.format = context.format, .verb = "txn", .took = std::chrono::steady_clock::now() - start};
-  const Exit exit = show_response(show, "", answer);
-  if (options.lines.empty() && context.format == Format::text) tell("lines read: {}\n", lines);
-  if (!answer.is_done() || !answer.results || answer.results->succeeded) return exit;
-  if (context.format == Format::text)
-    tell("CONDITION FAILED: the 'then' steps did not run{}\n", options.checks ? "" : "; use --check to exit with 2");
-  return options.checks && exit == Exit::done ? Exit::not_done : exit;
+// Across partitions, revision 0 does not prove that nothing has changed.
+std::string txn_effect(const Results& results) {
+  if (results.parts.size() > 1) return fmt::format("across {} partitions", results.parts.size());
+  return results.revision == Revision() ? "nothing changed" : fmt::format("revision {}", results.revision.value());
+}
+
+std::string txn_summary(const Answer& answer) {
+  const Results& results = *answer.results;
+  if (results.succeeded) return "the 'then' branch ran   " + txn_effect(results);
+  const bool may_omit_steps = answer.receipt.duplicate && !results.parts.empty();
+  const bool ran_no_step = results.items.empty() && results.revision == Revision() && !may_omit_steps;
+  if (ran_no_step) return "nothing was changed: a condition is false";
+  return "the 'else' branch ran: a condition is false   " + txn_effect(results);
+}
+
+Output run_txn(const TxnOptions& options, const Console& console) {
+  const auto statements = statements_of(options);
+  if (!statements) return usage_error(statements.error());
+  const auto request = parse_txn(*statements);
+  if (!request) return usage_error(request.error());
+  const Stopwatch stopwatch;
+  return with_client(options, console, [&](Client& client, Level level) {
+    Answer answer = console.wait_for(options.keyspace, [&] { return send_txn(client, options, *request, level); });
+    answer.hint = hint_for(options.target, {options.keyspace, telling_key(*request)}, answer);
+    if (answer.is_done()) complete(*request, console.format(), *answer.results);
+    const Show show{.name = "txn", .took = stopwatch.elapsed(), .summary = txn_summary(answer)};
+    Output output = reply_output(console, show, answer);
+    if (options.lines.empty()) output.note("lines read: {}", statements->size());
+    if (!answer.is_done() || answer.results->succeeded) return output;
+    output.note("CONDITION FAILED: the 'then' steps did not run{}",
+                options.checks ? "" : "; use --check to exit with 2");
+    if (options.checks) output.exit = Exit::not_done;
+    return output;
+  });
 }
 
 }  // namespace
 
-void add_txn(CLI::App& app, Context& context) {
-  auto options = std::make_shared<TxnOptions>();
-  CLI::App* command = app.add_subcommand("txn", "Run an atomic if/then/else on any keys of a cp keyspace");
-  command->footer(
-      "Pass one statement per argument, or one per line in a file or on standard input:\n"
-      "  if KEY = VALUE | exists | absent | version N | created N        conditions (optional)\n"
-      "  if KEY < N | <= N | > N | >= N                                  on an integer; an absent key counts as 0\n"
-      "  then put KEY VALUE [ttl 10s] | del KEY | get KEY | incr KEY N   runs if all conditions are true\n"
-      "  else ...                                                        runs otherwise\n"
-      "Put double quotes around a key or value with spaces; inside them, \\\" is a quote and \\\\ a backslash.\n"
-      "At most 128 statements, or else 1,024 gets, which read one consistent state.\n"
-      "Example:  rift txn --ks bank 'if ann >= 10' 'then incr ann -10' 'then incr bob 10'");
-  command->add_option("--ks", options->keyspace, "Keyspace")->required();
-  command->add_option("statements", options->lines, "Statements (default: from standard input)");
-  command->add_flag("--check", options->checks, "Exit with 2, not 0, if a condition is false; 'else' steps still run");
-  refuse_empty(command->add_option("--request-id", options->request_id,
-                                   "Idempotency key: retries with the same id and the same keys, also in conditions, "
-                                   "run only once. The id is remembered for at least two minutes"),
-               "that every call runs");
-  add_text_options(*command, options->file, "Read the statements from this file; - is standard input");
-  add_level_option(*command, options->level)
-      ->description("Consistency level: one, majority (or quorum) or all (default: the keyspace's)");
-  add_target(*command, options->target);
-  add_format(*command, context);
-  command->callback([&context, options] { context.exit = txn(context, *options); });
+Command txn_command() {
+  Command command(
+      {.name = "txn",
+       .group = HelpGroup::data,
+       .position = 100,
+       .summary = "Run an atomic if/then/else on any keys of a cp keyspace",
+       .details =
+           "Pass one statement per argument, or one per line in a file or on standard input:\n"
+           "  if KEY = VALUE | exists | absent | version N | created N        conditions (optional)\n"
+           "  if KEY < N | <= N | > N | >= N                                  on an integer; an absent key counts as "
+           "0\n"
+           "  then put KEY VALUE [ttl 10s] | del KEY | get KEY | incr KEY N   runs if all conditions are true\n"
+           "  else ...                                                        runs otherwise\n"
+           "Put double quotes around a key or value with spaces; inside them, \\\" is a quote and \\\\ a backslash.\n"
+           "At most 128 statements, or else 1,024 gets, which read one consistent state.",
+       .example = "rift txn --ks bank 'if ann >= 10' 'then incr ann -10' 'then incr bob 10'"});
+  auto& options = command.runs(run_txn);
+  add_keyspace(command, options.keyspace);
+  command.add("statements", options.lines, "Statements (default: from standard input)");
+  command.add("--check", options.checks, "Exit with 2, not 0, if a condition is false; 'else' steps still run");
+  command
+      .add("--request-id", options.request_id,
+           "Idempotency key: retries with the same id and the same keys, also in conditions, run only once. The id is "
+           "remembered for at least two minutes")
+      .not_empty("that every call runs");
+  add_text_options(command, options.file, "Read the statements from this file; - is standard input");
+  add_level(command, options.level, "Consistency level: one, majority (or quorum) or all (default: the keyspace's)");
+  add_target_and_format(command, options);
+  return command;
 }
 
 }  // namespace rift::cli

@@ -1,5 +1,4 @@
 // `rift watch`: prints changes line by line until Ctrl-C.
-#include <unistd.h>
 #include <csignal>
 #include <ctime>
 
@@ -10,11 +9,9 @@
 #include <optional>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
 
 #include "base/coding.h"
-#include "cli/commands.h"
-#include "cli/common/printed.h"
+#include "cli/common/flags.h"
 #include "cli/common/target.h"
 #include "cli/data/data_hints.h"
 #include "cli/data/watch_printer.h"
@@ -26,14 +23,12 @@ namespace {
 struct WatchOptions {
   Target target;
   std::string keyspace;
-  std::string key;
-  std::string end;
+  std::optional<std::string> key;
+  std::optional<std::string> end;
   bool is_prefix = false;
   std::uint64_t from = 0;
   std::vector<std::string> resume;
   std::uint64_t count = 0;
-  CLI::Option* key_option = nullptr;
-  CLI::Option* end_option = nullptr;
 };
 
 // Parses "17:42": a partition and the last known revision of it.
@@ -51,13 +46,13 @@ Result<std::pair<PartitionId, Revision>> parse_position(const std::string& text)
 }
 
 Result<caller::WatchRange> request_of(const WatchOptions& options) {
-  caller::WatchRange request{.keyspace = options.keyspace, .first = Bytes(options.key), .from = Revision(options.from)};
-  const bool has_end = options.end_option->count() > 0;
-  request.single_key = options.key_option->count() > 0 && !has_end && !options.is_prefix;
-  if (request.single_key && options.key.empty())
+  const std::string key = options.key.value_or("");
+  caller::WatchRange request{.keyspace = options.keyspace, .first = Bytes(key), .from = Revision(options.from)};
+  request.single_key = options.key && !options.end && !options.is_prefix;
+  if (request.single_key && key.empty())
     return rift::fail(Code::invalid, "the key is empty: is a variable not set? Omit the key to watch all keys");
-  if (options.is_prefix) request.end = Bytes(end_of_prefix(options.key));
-  if (has_end) request.end = Bytes(options.end);
+  if (options.is_prefix) request.end = Bytes(end_of_prefix(key));
+  if (options.end) request.end = Bytes(*options.end);
   for (const std::string& text : options.resume) request.resume.insert(TRY(parse_position(text)));
   return request;
 }
@@ -92,8 +87,8 @@ int wait_for_signal(const sigset_t& signals, std::chrono::nanoseconds limit) {
 
 // Connects on another thread. This one only waits for a signal, which ends the program at once.
 // `signals` must be blocked.
-Result<std::unique_ptr<Client>> connect_until(const sigset_t& signals, const Target& target, Format format) {
-  auto client = std::async(std::launch::async, [&] { return connect(target, format); });
+Result<std::unique_ptr<Client>> connect_until(const sigset_t& signals, const Target& target, const Console& console) {
+  auto client = std::async(std::launch::async, [&] { return connect(target, console); });
   while (client.wait_for(signal_period) != std::future_status::ready) {
     const int number = wait_for_signal(signals, std::chrono::nanoseconds::zero());
     if (number != 0) StopSignal::die_of(number);
@@ -101,21 +96,18 @@ Result<std::unique_ptr<Client>> connect_until(const sigset_t& signals, const Tar
   return client.get();
 }
 
-Exit watch(const Context& context, const WatchOptions& options) {
+Output run_watch(const WatchOptions& options, const Console& console) {
   const auto request = request_of(options);
-  if (!request) {
-    show_error(context.format, request.error());
-    return Exit::usage;
-  }
+  if (!request) return usage_error(request.error());
   sigset_t signals;
   sigemptyset(&signals);
   sigaddset(&signals, SIGINT);
   sigaddset(&signals, SIGTERM);
   // Block them before connect() starts the client's thread, which inherits the mask.
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  const auto client = connect_until(signals, options.target, context.format);
-  if (!client) return show_connect_error(context, options.target, client.error());
-  WatchPrinter printer(context.format, options.count, *request);
+  const auto client = connect_until(signals, options.target, console);
+  if (!client) return connect_refusal(options.target, client.error());
+  WatchPrinter printer(console, options.count, *request);
   {
     const auto handle =
         (*client)->watch(*request, {.on_batch = [&](const caller::WatchBatch& batch) { printer.take(batch); },
@@ -123,7 +115,7 @@ Exit watch(const Context& context, const WatchOptions& options) {
     const auto report_at = std::chrono::steady_clock::now() + std::chrono::seconds(2);
     // Only a watch from now on gets an answer from every partition at once, even from a quiet one.
     const bool is_from_now = options.from == 0 && options.resume.empty();
-    bool skips_report = !is_from_now || context.format == Format::json || !is_terminal(STDERR_FILENO);
+    bool skips_report = !is_from_now || !console.shows_progress();
     while (!printer.is_over() && wait_for_signal(signals, signal_period) == 0) {
       if (skips_report || std::chrono::steady_clock::now() < report_at) continue;
       skips_report = true;
@@ -144,34 +136,34 @@ Exit watch(const Context& context, const WatchOptions& options) {
           ? fmt::format("rift scan --ks {}{}, then continue the watch with{}", shell_word(options.keyspace),
                         options.target.flag(), printer.resume(partitions_of(*(*client)->catalog(), *request)).flags)
           : ended->hint;
-  return show_error(context.format, Error{ended->code, ended->why}, hint);
+  return refusal(Error{ended->code, ended->why}, hint);
 }
 
 }  // namespace
 
-void add_watch(CLI::App& app, Context& context) {
-  auto options = std::make_shared<WatchOptions>();
-  CLI::App* command = app.add_subcommand("watch", "Stream changes, without gaps or duplicates (cp keyspaces)");
-  command->footer(
-      "Prints one line per change until Ctrl-C: revision, kind, key, value.\n"
-      "The watch resumes automatically if a node or connection fails.\n"
-      "Example:  rift watch --ks bank acct: --prefix   |   rift watch --ks bank --from 1 -o json");
-  command->add_option("--ks", options->keyspace, "Keyspace")->required();
-  options->key_option = command->add_option("key", options->key, "Key to watch (default: all keys)");
-  CLI::Option* prefix =
-      command->add_flag("--prefix", options->is_prefix, "Watch all keys that have KEY as their prefix");
-  options->end_option =
-      command->add_option("--range", options->end, "Watch all keys from KEY up to, but not including, this key")
-          ->excludes(prefix);
-  add_number(
-      *command, "--from", options->from,
+Command watch_command() {
+  Command command({.name = "watch",
+                   .group = HelpGroup::data,
+                   .position = 130,
+                   .summary = "Stream changes, without gaps or duplicates (cp keyspaces)",
+                   .details = "Prints one line per change until Ctrl-C: revision, kind, key, value.\n"
+                              "The watch resumes automatically if a node or connection fails.",
+                   .example = "rift watch --ks bank acct: --prefix   |   rift watch --ks bank --from 1 -o json"});
+  auto& options = command.runs(run_watch);
+  add_keyspace(command, options.keyspace);
+  command.add("key", options.key, "Key to watch (default: all keys)");
+  command.add("--prefix", options.is_prefix, "Watch all keys that have KEY as their prefix");
+  command.add("--range", options.end, "Watch all keys from KEY up to, but not including, this key")
+      .excludes("--prefix");
+  command.add_exact(
+      "--from", options.from,
       "Start at this revision (default: now; if --resume omits a partition, that partition starts at revision 1)");
-  command->add_option("--resume", options->resume,
-                      "Resume after this PARTITION:REVISION, which an earlier watch of the keyspace printed on exit");
-  add_number(*command, "--count", options->count, "Exit after this many changes");
-  add_target(*command, options->target);
-  add_format(*command, context);
-  command->callback([&context, options] { context.exit = watch(context, *options); });
+  command.add("--resume", options.resume,
+              "Resume after this PARTITION:REVISION, which an earlier watch of the keyspace printed on exit");
+  command.add_exact("--count", options.count, "Exit after this many changes");
+  add_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -2,15 +2,48 @@
 
 #include <fmt/core.h>
 
+#include "cli/common/json_parts.h"
+
 namespace rift::cli {
 namespace {
 
 Revision before(Revision revision) { return Revision(revision.value() - 1); }
 
+std::string_view to_text(Event::Kind kind) {
+  switch (kind) {
+    case Event::Kind::put:
+      return "put";
+    case Event::Kind::del:
+      return "delete";
+    case Event::Kind::expired:
+      return "expired";
+  }
+  return "unknown";
+}
+
+Json event_head(std::string_view kind, PartitionId partition, Revision revision) {
+  return {{"schema", "rift.event/1"},
+          {"kind", kind},
+          {"partition", partition.value()},
+          {"revision", json_number(revision.value())}};
+}
+
+Output event_output(PartitionId partition, const Event& event) {
+  const bool has_value = event.kind == Event::Kind::put;
+  Json document = event_head(to_text(event.kind), partition, event.revision);
+  document.set("version", json_version(event.version));
+  put_bytes(document, "key", event.key.view());
+  if (has_value) put_bytes(document, "value", event.value.view());
+  Output output(document);
+  output.line("{}\t{}\t{}{}", event.revision.value(), to_text(event.kind), for_stdout(event.key),
+              has_value ? "\t" + for_stdout(event.value) : "");
+  return output;
+}
+
 }  // namespace
 
-WatchPrinter::WatchPrinter(Format format, std::uint64_t events_max, const caller::WatchRange& request)
-    : format_(format),
+WatchPrinter::WatchPrinter(Console console, std::uint64_t events_max, const caller::WatchRange& request)
+    : console_(console),
       events_max_(events_max == 0 ? ~std::uint64_t{0} : events_max),
       request_(request),
       position_(request.resume) {}
@@ -25,7 +58,7 @@ void WatchPrinter::take(const caller::WatchBatch& batch) {
     return;
   }
   for (const Event& event : batch.events) {
-    if (!is_full()) note_write(show_event(format_, batch.partition, event));
+    if (!is_full()) print(event_output(batch.partition, event));
     // The next watch must repeat this event, and with it the others of its revision.
     if (is_full()) {
       position_[batch.partition] = before(event.revision);
@@ -34,12 +67,12 @@ void WatchPrinter::take(const caller::WatchBatch& batch) {
     ++shown_;
     position_[batch.partition] = event.revision;
   }
-  if (batch.events.empty()) note_write(show_progress(format_, batch.partition, batch.revision));
+  if (batch.events.empty()) print(Output(event_head("progress", batch.partition, batch.revision)));
   position_[batch.partition] = batch.revision;  // a lost line about progress is no lost event
 }
 
-void WatchPrinter::note_write(const Result<void>& shown) {
-  if (!shown) write_error_ = shown.error().detail;
+void WatchPrinter::print(const Output& output) {
+  if (const auto shown = console_.print_now(output); !shown) write_error_ = shown.error().detail;
 }
 
 void WatchPrinter::end(Response response) {

@@ -12,14 +12,14 @@
 
 #include "base/mutex.h"
 #include "caller/watch.h"
-#include "cli/common/output.h"
+#include "cli/command/console.h"
 
 namespace rift::cli {
 
 class WatchPrinter {
  public:
   // Prints at most `events_max` events and ignores later ones; 0: no limit.
-  WatchPrinter(Format format, std::uint64_t events_max, const caller::WatchRange& request);
+  WatchPrinter(Console console, std::uint64_t events_max, const caller::WatchRange& request);
 
   void take(const caller::WatchBatch& batch);
   void end(Response response);
@@ -44,9 +44,9 @@ class WatchPrinter {
 
  private:
   bool is_full() const REQUIRES_LOCK(mutex_) { return write_error_ || shown_ == events_max_; }
-  void note_write(const Result<void>& shown) REQUIRES_LOCK(mutex_);
+  void print(const Output& output) REQUIRES_LOCK(mutex_);
 
-  const Format format_;
+  const Console console_;
   const std::uint64_t events_max_;
   const caller::WatchRange request_;
   mutable Mutex mutex_;  // shared by the client's thread and the main thread

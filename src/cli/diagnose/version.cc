@@ -1,21 +1,26 @@
 // `rift version`.
-#include <CLI/CLI.hpp>
-
-#include "cli/commands.h"
+#include "cli/command/command.h"
 
 namespace rift::cli {
+namespace {
 
-void add_version(CLI::App& app, Context& context) {
-  CLI::App* verb = app.add_subcommand("version", "Print the version");
-  verb->footer("Example:  rift version");
-  add_format(*verb, context);
-  verb->callback([&context] {
-    if (context.format == Format::json) {
-      write_out("{{\"schema\":\"rift.version/1\",\"version\":\"{}\"}}\n", RIFT_VERSION);
-    } else {
-      write_out("rift {}\n", RIFT_VERSION);
-    }
-  });
+Output print_version(const NoOptions&, const Console&) {
+  Output output(Json{{"schema", "rift.version/1"}, {"version", RIFT_VERSION}});
+  output.line("rift {}", RIFT_VERSION);
+  return output;
+}
+
+}  // namespace
+
+Command version_command() {
+  Command command({.name = "version",
+                   .group = HelpGroup::try_it,
+                   .position = 70,
+                   .summary = "Print the version",
+                   .example = "rift version"});
+  command.runs(print_version);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "cli/commands.h"
+#include "cli/common/cluster_choice.h"
 
 namespace rift::cli {
 

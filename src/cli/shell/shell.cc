@@ -12,11 +12,9 @@
 #include <iostream>
 
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
 #include "base/text.h"
 #include "base/text_file.h"
-#include "cli/commands.h"
 #include "cli/import_export/csv_row.h"
 #include "cli/shell/completion.h"
 #include "cluster/process_control.h"
@@ -25,9 +23,6 @@ namespace rift::cli {
 namespace {
 
 constexpr int history_lines_max = 1000;
-
-// The callback of libedit takes no argument of ours.
-const CLI::App* completed_app = nullptr;
 
 // Splits at blanks, with the quotes of a POSIX shell. Nothing: a quote is not closed.
 std::optional<std::vector<std::string>> shell_words(const std::string& line) {
@@ -50,7 +45,7 @@ char* next_completion(const char* begun, int index) {
         shell_words(std::string(rl_line_buffer).substr(0, before)).value_or(std::vector<std::string>());
     if (words == std::vector<std::string>{"use"}) words = {"get", "--ks"};
     words.emplace_back(begun);
-    found = completions(*completed_app, words);
+    found = completions(whole_program(), words);
   }
   return index < std::ssize(found) ? ::strdup(found[static_cast<std::size_t>(index)].c_str()) : nullptr;
 }
@@ -136,8 +131,7 @@ int run_line(std::vector<std::string> words) {
 }
 
 // Without a terminal it runs a script, which ends with the first line that fails.
-Exit run_shell(const CLI::App& app) {
-  completed_app = &app;
+Output run_shell(const NoOptions&, const Console&) {
   Prompt prompt;
   while (true) {
     const auto read = prompt.next();
@@ -159,12 +153,16 @@ Exit run_shell(const CLI::App& app) {
 
 }  // namespace
 
-void add_shell(CLI::App& app, Context& context) {
-  app.add_subcommand("shell", "Start an interactive shell with history and completion")
-      ->footer(
-          "The shell connects to RIFT_ENDPOINTS if that is set, otherwise to the local cluster.\n"
-          "Example:  rift shell")
-      ->callback([&app, &context] { context.exit = run_shell(app); });
+Command shell_command() {
+  Command command({.name = "shell",
+                   .group = HelpGroup::try_it,
+                   .position = 40,
+                   .summary = "Start an interactive shell with history and completion",
+                   .details = "The shell connects to RIFT_ENDPOINTS if that is set, otherwise to the local cluster.",
+                   .example = "rift shell"});
+  command.runs(run_shell);
+  command.uses_credentials = [] { return true; };  // for the commands that it starts
+  return command;
 }
 
 }  // namespace rift::cli

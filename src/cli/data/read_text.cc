@@ -1,4 +1,4 @@
-#include "cli/common/read_text.h"
+#include "cli/data/read_text.h"
 
 #include <fmt/core.h>
 
