@@ -14,6 +14,5 @@ struct JobsReport {
   std::vector<std::string> repeated;
 };
 JobsReport find_jobs(std::span<const Operation> operations, std::string_view keyspace);
-KeyFinding check_queue(const ObjectKey& object);
 
 }  // namespace rift::chaos::check

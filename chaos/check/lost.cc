@@ -237,10 +237,7 @@ LostReport find_vanished_writes(std::span<const Operation> operations, std::stri
   LostReport report;
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
     const Model model = model_of(ops);
-    // Those with a time to live may have ended, and a wallet is several keys.
-    const bool is_kept =
-        model != Model::expiring && model != Model::lock && model != Model::wallet && model != Model::queue;
-    if (!is_kept || model == Model::txn || model == Model::none) continue;
+    if (!info_of(model).stays || model == Model::txn) continue;
     const bool is_absent = held_of(key, final_state).empty();
     const bool is_deleted = std::any_of(ops.begin(), ops.end(), may_have_deleted);
     std::optional<ApVersion> newest = is_absent ? newest_end(ops) : ApVersion();

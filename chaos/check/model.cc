@@ -3,9 +3,17 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "base/assert.h"
 #include "history/txn.h"
 
 namespace rift::chaos::check {
+namespace {
+
+bool is_of_register(Kind kind) {
+  return kind == Kind::read || kind == Kind::write || kind == Kind::cas || kind == Kind::erase;
+}
+
+}  // namespace
 
 // A command that was recorded at a port has its name in `error`, and a key if it may write to it.
 // The SDKs' scans and range deletes only start at their key.
@@ -19,68 +27,30 @@ bool has_transactions(std::span<const Operation> operations, std::string_view ke
                              [&](const Operation& op) { return op.kind == Kind::txn && op.keyspace == keyspace; });
 }
 
-std::string_view to_string(Model model) {
-  switch (model) {
-    case Model::reg:
-      return "register";
-    case Model::set:
-      return "set";
-    case Model::list:
-      return "list";
-    case Model::counter:
-      return "counter";
-    case Model::stock:
-      return "stock";
-    case Model::lock:
-      return "lock";
-    case Model::wallet:
-      return "wallet";
-    case Model::expiring:
-      return "register with a time to live";
-    case Model::queue:
-      return "queue";
-    case Model::txn:
-      return "transactions";
-    case Model::none:
-      return "none";
-  }
-  return "none";
+const ModelInfo& info_of(Model model) {
+  const ModelInfo* found = std::ranges::find(models, model, &ModelInfo::model);
+  ASSERT(found != std::end(models));
+  return *found;
 }
+
+std::string_view to_string(Model model) { return info_of(model).name; }
 
 Model model_of(std::span<const Operation* const> operations) {
   if (std::ranges::find(operations, Kind::txn, &Operation::kind) != operations.end()) return Model::txn;
   if (std::ranges::any_of(operations, is_unknown_write)) return Model::none;
   bool has_register = false, has_ttl = false, is_merged = false;
   for (const Operation* op : operations) {
-    switch (op->kind) {
-      case Kind::add:
-        return Model::set;
-      case Kind::append:
-        return Model::list;
-      case Kind::increment:
-        if (op->outcome == Outcome::not_done && op->code == Code::invalid) break;  // no number
-        return Model::counter;
-      case Kind::buy:
-        return Model::stock;
-      case Kind::lock:
-      case Kind::unlock:
-        return Model::lock;
-      case Kind::enqueue:
-      case Kind::run:
-        return Model::queue;
-      case Kind::transfer:
-        return Model::wallet;
-      case Kind::read:
-      case Kind::write:
-      case Kind::cas:
-      case Kind::erase:
-        has_register = true;
-        is_merged |= op->kind == Kind::read && op->has_seen;
-        has_ttl |= op->ttl != Duration::zero();
-        break;
-      case Kind::txn:
-      case Kind::other:
-        break;
+    if (is_of_register(op->kind)) {
+      has_register = true;
+      is_merged |= op->kind == Kind::read && op->has_seen;
+      has_ttl |= op->ttl != Duration::zero();
+      continue;
+    }
+    const bool met_no_number =
+        op->kind == Kind::increment && op->outcome == Outcome::not_done && op->code == Code::invalid;
+    if (met_no_number) continue;
+    for (const ModelInfo& info : models) {
+      if (info.kind == op->kind || info.other_kind == op->kind) return info.model;
     }
   }
   if (is_merged) return Model::none;  // a set or siblings, and nobody has told what was added

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,93 @@ enum class Model : std::uint8_t {
   txn,       // all transactions of a keyspace, as one key (isolation.h)
   none,      // operations that nobody checks
 };
+
+// The checkers, each for the operations of one key (objects.h).
+struct ObjectKey;
+struct KeyFinding;
+KeyFinding check_set(const ObjectKey& object);
+KeyFinding check_list(const ObjectKey& object);
+KeyFinding check_counter(const ObjectKey& object);
+KeyFinding check_stock(const ObjectKey& object);
+KeyFinding check_lock_or_mutex(const ObjectKey& object);
+KeyFinding check_wallet(const ObjectKey& object);
+KeyFinding check_expiry(const ObjectKey& object);
+KeyFinding check_queue(const ObjectKey& object);
+
+// The one description of a model.
+struct ModelInfo {
+  Model model = Model::none;
+  std::string_view name;
+  // An operation of either kind gives its key this model.
+  std::optional<Kind> kind{};
+  std::optional<Kind> other_kind{};
+  KeyFinding (*check)(const ObjectKey&) = nullptr;  // null: check_objects() skips the key
+  // Whether the final state must show the acknowledged writes. A lock or a key with a time to live
+  // vanishes by itself. A wallet is several keys, whose total is checked only in its audits.
+  bool stays = false;
+  // Reports say "3 counters returned wrong counts".
+  std::string_view noun = "key";
+  std::string_view anomaly = "returned inconsistent results";
+};
+
+inline constexpr ModelInfo models[] = {
+    {.model = Model::reg, .name = "register", .stays = true},
+    {.model = Model::set,
+     .name = "set",
+     .kind = Kind::add,
+     .check = check_set,
+     .stays = true,
+     .noun = "cart",
+     .anomaly = "had reads with missing or unexpected items"},
+    {.model = Model::list,
+     .name = "list",
+     .kind = Kind::append,
+     .check = check_list,
+     .stays = true,
+     .noun = "list",
+     .anomaly = "had reads with missing, unexpected or reordered elements"},
+    {.model = Model::counter,
+     .name = "counter",
+     .kind = Kind::increment,
+     .check = check_counter,
+     .stays = true,
+     .noun = "counter",
+     .anomaly = "returned wrong counts"},
+    {.model = Model::stock,
+     .name = "stock",
+     .kind = Kind::buy,
+     .check = check_stock,
+     .stays = true,
+     .noun = "item",
+     .anomaly = "had inconsistent sales"},
+    {.model = Model::lock,
+     .name = "lock",
+     .kind = Kind::lock,
+     .other_kind = Kind::unlock,
+     .check = check_lock_or_mutex,
+     .noun = "lock",
+     .anomaly = "violated mutual exclusion"},
+    {.model = Model::wallet,
+     .name = "wallet",
+     .kind = Kind::transfer,
+     .check = check_wallet,
+     .noun = "wallet",
+     .anomaly = "had a wrong total balance"},
+    {.model = Model::expiring,
+     .name = "register with a time to live",
+     .check = check_expiry,
+     .anomaly = "with a TTL expired too early or too late"},
+    {.model = Model::queue,
+     .name = "queue",
+     .kind = Kind::enqueue,
+     .other_kind = Kind::run,
+     .check = check_queue,
+     .noun = "queue",
+     .anomaly = "lost jobs"},
+    {.model = Model::txn, .name = "transactions", .stays = true},
+    {.model = Model::none, .name = "none"},
+};
+const ModelInfo& info_of(Model model);
 std::string_view to_string(Model model);  // "register", "set", ...
 
 // Whether the operation may have changed its key in a way that no checker knows.

@@ -4,41 +4,14 @@
 
 #include <fmt/core.h>
 
-#include "chaos/check/jobs.h"
 #include "chaos/check/mutex.h"
 #include "chaos/check/search_mixed.h"
 
 namespace rift::chaos::check {
 namespace {
 
-KeyFinding check_object(Model model, const ObjectKey& object) {
-  switch (model) {
-    case Model::set:
-      return check_elements(object, false);
-    case Model::list:
-      return check_elements(object, true);
-    case Model::counter:
-      return check_counter(object);
-    case Model::stock:
-      return check_stock(object);
-    case Model::lock:
-      return is_mutex(object.operations) ? check_mutex(object) : check_lock(object);
-    case Model::wallet:
-      return check_wallet(object);
-    case Model::expiring:
-      return check_expiry(object);
-    case Model::queue:
-      return check_queue(object);
-    case Model::reg:
-    case Model::txn:
-    case Model::none:
-      break;
-  }
-  return {};
-}
-
 // Finds the write that gave a set, list or counter its first value. Returns false if the key was
-// written as a whole at another time, or has a TTL: then check_object() cannot tell the order.
+// written as a whole at another time, or has a TTL: then its checker cannot tell the order.
 bool find_opening(Model model, ObjectKey& object) {
   if (model != Model::set && model != Model::list && model != Model::counter) return true;
   Time first = Time::max();
@@ -81,6 +54,13 @@ Duration find_standstill(std::span<const Operation> operations, std::string_view
 
 }  // namespace
 
+KeyFinding check_set(const ObjectKey& object) { return check_elements(object, false); }
+KeyFinding check_list(const ObjectKey& object) { return check_elements(object, true); }
+
+KeyFinding check_lock_or_mutex(const ObjectKey& object) {
+  return is_mutex(object.operations) ? check_mutex(object) : check_lock(object);
+}
+
 Time end_of_lease(const Operation& op) {
   return op.invoke + op.ttl / 50 * 49;  // clocks run at slightly different speeds
 }
@@ -98,7 +78,8 @@ ObjectsReport check_objects(std::span<const Operation> operations, std::string_v
   std::optional<Duration> standstill;
   for (const auto& [key, ops] : by_key(operations, keyspace)) {
     const Model model = model_of(ops);
-    if (model == Model::reg || model == Model::txn || model == Model::none) continue;
+    const auto check = info_of(model).check;
+    if (check == nullptr) continue;
     ++report.keys;
     report.operations += ops.size();
     ObjectKey object{.key = std::string(key), .operations = ops, .reads = {}, .expiry = expiry, .budget = &budget};
@@ -110,7 +91,7 @@ ObjectsReport check_objects(std::span<const Operation> operations, std::string_v
     for (const Operation& read : last) object.reads.push_back(&read);
     if (model == Model::expiring && !standstill) standstill = find_standstill(operations, keyspace);
     object.standstill = standstill.value_or(Duration());
-    KeyFinding finding = find_opening(model, object) ? check_object(model, object) : check_written_whole(model, object);
+    KeyFinding finding = find_opening(model, object) ? check(object) : check_written_whole(model, object);
     finding.key = object.key;
     forbid_different_ends(last, finding);
     if (finding.answer != Linearizable::yes) report.findings.push_back({model, std::move(finding)});

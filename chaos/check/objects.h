@@ -35,7 +35,7 @@ enum class Expiry : std::uint8_t { prompt, eventual };
 ObjectsReport check_objects(std::span<const Operation> operations, std::string_view keyspace,
                             const FinalState* final_state, Expiry expiry = Expiry::prompt, SearchBudget budget = {});
 
-// The checkers, for the operations of one key.
+// What a checker gets: the operations of one key. model.h names the checker of each model.
 struct ObjectKey {
   std::string key;
   std::span<const Operation* const> operations;
@@ -49,13 +49,9 @@ struct ObjectKey {
   SearchBudget* budget = nullptr;  // shared by the keys of the keyspace
 };
 KeyFinding check_elements(const ObjectKey& object, bool is_list);
-KeyFinding check_counter(const ObjectKey& object);
-KeyFinding check_stock(const ObjectKey& object);
 KeyFinding check_lock(const ObjectKey& object);
 // The part of that which needs no clock: a later holder gets a greater token.
 KeyFinding check_fencing_tokens(const std::string& key, std::span<const Operation* const> operations);
-KeyFinding check_wallet(const ObjectKey& object);
-KeyFinding check_expiry(const ObjectKey& object);
 
 // The first moment at which the time to live or the lease can be over.
 Time end_of_lease(const Operation& op);

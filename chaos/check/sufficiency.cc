@@ -92,10 +92,7 @@ void count_evidence(std::span<const Operation* const> of_key, bool has_final_sta
       count.unchecked += op->complete >= count.since && is_answered(*op) && is_request(*op) ? 1 : 0;
     return;
   }
-  // The others vanish by themselves, so the final state tells nothing about them. A wallet's total
-  // is checked only in its audits.
-  const bool is_seen_at_end = has_final_state && model != Model::lock && model != Model::expiring &&
-                              model != Model::queue && model != Model::wallet;
+  const bool is_seen_at_end = has_final_state && info_of(model).stays;
   const Time written = known_written_at(of_key);
   for (const Operation* op : of_key) {
     const bool is_recent = op->complete >= count.since;

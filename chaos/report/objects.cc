@@ -24,36 +24,12 @@ bool all_say(const Findings& findings, std::string_view words) {
 }
 
 std::string tell_anomaly(Model model, const Findings& findings) {
-  const auto say = [&](std::string_view one, std::string_view more, std::string_view what) {
-    return fmt::format("{} {}", counted(findings.size(), one, more), what);
-  };
-  switch (model) {
-    case Model::set:
-      return say("cart", "carts", "had reads with missing or unexpected items");
-    case Model::list:
-      return say("list", "lists", "had reads with missing, unexpected or reordered elements");
-    case Model::counter:
-      return say("counter", "counters", "returned wrong counts");
-    case Model::stock:
-      return all_say(findings, oversold_words)
-                 ? say("item", "items", findings.size() == 1 ? "was sold more than once" : "were sold more than once")
-                 : say("item", "items", "had inconsistent sales");
-    case Model::lock:
-      return all_say(findings, "two clients held the lock concurrently")
-                 ? say("lock", "locks", "had two concurrent holders")
-                 : say("lock", "locks", "violated mutual exclusion");
-    case Model::wallet:
-      return say("wallet", "wallets", "had a wrong total balance");
-    case Model::expiring:
-      return say("key", "keys", "with a TTL expired too early or too late");
-    case Model::queue:
-      return say("queue", "queues", "lost jobs");
-    case Model::reg:
-    case Model::txn:
-    case Model::none:
-      break;
-  }
-  return say("key", "keys", "returned inconsistent results");
+  std::string_view anomaly = check::info_of(model).anomaly;
+  if (model == Model::stock && all_say(findings, oversold_words))
+    anomaly = findings.size() == 1 ? "was sold more than once" : "were sold more than once";
+  if (model == Model::lock && all_say(findings, "two clients held the lock concurrently"))
+    anomaly = "had two concurrent holders";
+  return fmt::format("{} {}", counted(findings.size(), check::info_of(model).noun), anomaly);
 }
 
 // A keyspace that merges is judged by what it holds at the end. Earlier answers may lack writes.

@@ -1,18 +1,10 @@
 #include "history/history.h"
 
-#include <array>
 #include <chrono>
 
 #include <fmt/core.h>
 
 namespace rift::history {
-namespace {
-
-constexpr std::array kind_names = {"read", "write",  "cas",      "delete", "add",     "append", "incr", "buy",
-                                   "lock", "unlock", "transfer", "other",  "enqueue", "run",    "txn"};
-
-}  // namespace
-
 std::string to_string(Time time, Scale scale) {
   if (scale == Scale::time) return fmt::format("{:.3f} s", to_seconds(time.time_since_epoch()));
   return fmt::format("{} {}", scale == Scale::line ? "line" : "event",

@@ -3,6 +3,7 @@
 // judges them. All times of a history come from one clock. One thread owns a History.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -36,6 +37,9 @@ enum class Kind : std::uint8_t {
   run,       // a worker ran that job; this is no request
   txn,       // reads and appends on several lists, which `value` holds (txn.h)
 };
+// What history files call them, in the same order.
+inline constexpr std::array kind_names = {"read", "write",  "cas",      "delete", "add",     "append", "incr", "buy",
+                                          "lock", "unlock", "transfer", "other",  "enqueue", "run",    "txn"};
 
 // The side of the node while links were cut; none outside a cut.
 enum class Side : std::uint8_t { none, majority, minority };
