@@ -1,10 +1,8 @@
 // A flag whose shell variable was not set has an empty value. It must be refused before a request
 // leaves.
-#include "cli/common/empty_word.h"
-
 #include <gtest/gtest.h>
 
-#include "cli/commands.h"
+#include "cli/app.h"
 
 namespace rift::cli {
 namespace {

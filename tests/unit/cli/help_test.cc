@@ -1,76 +1,54 @@
 // What the program prints about itself.
-#include <fmt/core.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <map>
+#include <functional>
+#include <iterator>
+#include <set>
 #include <sstream>
 
+#include "cli/command/command.h"
 #include "tests/unit/cli/run_rift.h"
 
 namespace rift::cli {
 namespace {
 
-const std::vector<std::vector<std::string>> verbs = {{},
-                                                     {"demo"},
-                                                     {"cluster"},
-                                                     {"cluster", "up"},
-                                                     {"cluster", "down"},
-                                                     {"cluster", "status"},
-                                                     {"cluster", "kill"},
-                                                     {"cluster", "init"},
-                                                     {"get"},
-                                                     {"put"},
-                                                     {"del"},
-                                                     {"cas"},
-                                                     {"keyspace"},
-                                                     {"keyspace", "create"},
-                                                     {"keyspace", "ls"},
-                                                     {"keyspace", "drop"},
-                                                     {"net"},
-                                                     {"net", "cut"},
-                                                     {"net", "heal"},
-                                                     {"net", "delay"},
-                                                     {"net", "show"},
-                                                     {"sim"},
-                                                     {"bench"},
-                                                     {"status"},
-                                                     {"why-leader"},
-                                                     {"members"},
-                                                     {"members", "add"},
-                                                     {"members", "remove"},
-                                                     {"serve"},
-                                                     {"version"}};
-
-TEST(Help, IsPlainTextForEveryVerb) {
-  for (auto words : verbs) {
-    words.push_back("--help");
-    const Ran ran = run_rift(words);
-    EXPECT_EQ(ran.exit, 0) << words.front();
-    EXPECT_FALSE(ran.out.empty()) << words.front();
-    EXPECT_FALSE(has_control_bytes(ran.out)) << words.front() << "\n" << ran.out;
+void for_each_command(const Command& parent, const std::function<void(const Command&)>& visit) {
+  for (const Command& command : parent.subcommands) {
+    visit(command);
+    for_each_command(command, visit);
   }
+}
+
+Ran help_of(const Command& command) {
+  std::istringstream name(command.about.name + " --help");
+  return run_rift({std::istream_iterator<std::string>(name), std::istream_iterator<std::string>()});
+}
+
+// This also has the parser read each description, so it finds a flag that names an unknown one.
+TEST(Help, IsPlainTextForEveryCommand) {
+  for_each_command(whole_program(), [](const Command& command) {
+    const Ran ran = help_of(command);
+    EXPECT_EQ(ran.exit, 0) << command.title() << "\n" << ran.err;
+    EXPECT_THAT(ran.out, testing::HasSubstr("Usage: " + command.title() + " "));
+    EXPECT_FALSE(has_control_bytes(ran.out)) << ran.out;
+  });
   EXPECT_FALSE(has_control_bytes(run_rift({"--help-all"}).out));
 }
 
-TEST(Help, GivesAnExampleOfEveryVerbThatOneLooksUp) {
-  for (const char* verb : {"put", "get", "del", "cas", "keyspace", "net", "sim", "bench", "status", "members",
-                           "why-leader", "tombstones", "advise"}) {
-    EXPECT_NE(run_rift({verb, "--help"}).out.find(std::string("rift ") + verb + " "), std::string::npos) << verb;
-  }
+TEST(Help, GivesEachCommandAnExampleOfItself) {
+  for_each_command(whole_program(), [](const Command& command) {
+    const std::string help = help_of(command).out;
+    const std::size_t example = help.find("\nExample");
+    ASSERT_NE(example, std::string::npos) << help;
+    EXPECT_THAT(help.substr(example), testing::HasSubstr(command.title()));
+  });
 }
 
-TEST(Help, GivesEachVerbAnExampleOfItself) {
-  for (const auto& [group, its_verbs] : std::map<std::string, std::vector<std::string>>{
-           {"members", {"list", "add", "remove", "promote", "transfer", "replace", "recover"}},
-           {"keyspace", {"create", "alter", "rebalance", "ls", "drop"}},
-           {"net", {"cut", "heal", "delay", "limit", "show"}},
-           {"cluster", {"up", "down", "ls", "rm", "status", "kill", "restart", "init"}}}) {
-    for (const std::string& verb : its_verbs) {
-      const std::string help = run_rift({group, verb, "--help"}).out;
-      EXPECT_NE(help.find(fmt::format("Example:  rift {} {}", group, verb)), std::string::npos) << help;
-    }
-  }
+TEST(Commands, HaveDifferentNames) {
+  std::set<std::string> names;
+  for (const Command& command : listed_commands())
+    EXPECT_TRUE(names.insert(command.about.name).second) << command.title();
 }
 
 TEST(Version, IsAFlagAsWell) {
@@ -80,7 +58,6 @@ TEST(Version, IsAFlagAsWell) {
   EXPECT_EQ(run_rift({"--version"}).out.substr(0, 5), "rift ");
 }
 
-// Completion gets the commands from the parser, and the help gets them from its own table.
 TEST(Help, ListsEveryCommandOnceInFiveGroups) {
   std::istringstream completed(run_rift({"__complete", ""}).out);
   std::vector<std::string> commands;
@@ -94,7 +71,7 @@ TEST(Help, ListsEveryCommandOnceInFiveGroups) {
     if (indent == 2 && !titles.empty()) listed.push_back(line.substr(2, line.find(' ', 2) - 2));
   }
   EXPECT_THAT(titles, testing::ElementsAre("Try it:", "Data:", "Run a cluster:", "Diagnose:", "Break and check:"));
-  EXPECT_THAT(listed, testing::UnorderedElementsAreArray(commands)) << "see src/cli/shell/help.cc";
+  EXPECT_THAT(listed, testing::UnorderedElementsAreArray(commands));
 }
 
 TEST(Help, IsACommandAsWell) {

@@ -39,7 +39,7 @@ class Terminal {
 
 TEST(Progress, IsALineOnATerminalThatGoesAwayAtTheEnd) {
   const Terminal terminal;
-  auto progress = std::make_unique<Progress>(Format::text, [] { return "3 of 7"; });
+  auto progress = std::make_unique<Progress>(Console(Format::text), [] { return "3 of 7"; });
   EXPECT_EQ(terminal.read(), "\r\x1b[K3 of 7");
   progress->tell("news\n");
   // On a busy machine, another line of progress may come first.
@@ -55,13 +55,13 @@ TEST(Progress, IsNeverShownToAProgram) {
   };
   {
     const Terminal terminal;
-    EXPECT_FALSE(shows_progress(Format::json));
-    const Progress progress(Format::json, unasked);
+    EXPECT_FALSE(Console(Format::json).shows_progress());
+    const Progress progress(Console(Format::json), unasked);
   }
   testing::internal::CaptureStderr();
-  EXPECT_FALSE(shows_progress(Format::text));
+  EXPECT_FALSE(Console(Format::text).shows_progress());
   {
-    Progress progress(Format::text, unasked);
+    Progress progress(Console(Format::text), unasked);
     progress.tell("news\n");
   }
   EXPECT_EQ(testing::internal::GetCapturedStderr(), "news\n");

@@ -35,22 +35,22 @@ class WatchPrinterTest : public testing::Test {
 TEST_F(WatchPrinterTest, KeepsThePlaceOfAQuietPartitionThatTheWishNamed) {
   caller::WatchRange range{.keyspace = "bank"};
   range.resume = {{PartitionId(17), Revision(42)}, {PartitionId(18), Revision(9)}};
-  WatchPrinter told(Format::text, 0, range);
+  WatchPrinter told(Console(Format::text), 0, range);
   told.take(batch(17, {43, 45}, 45));
   EXPECT_EQ(told.resume(both).flags, " --resume 17:45 --resume 18:9");
   EXPECT_TRUE(told.resume(both).unknown.empty());
 }
 
 TEST_F(WatchPrinterTest, AQuietPartitionOfAWatchFromARevisionBeginsThereAgain) {
-  WatchPrinter told(Format::text, 0, {.keyspace = "bank", .from = Revision(5)});
+  WatchPrinter told(Console(Format::text), 0, {.keyspace = "bank", .from = Revision(5)});
   told.take(batch(17, {6}, 6));
   EXPECT_EQ(told.resume(both).flags, " --resume 17:6 --resume 18:4");
-  WatchPrinter whole(Format::text, 0, {.keyspace = "bank", .from = Revision(1)});
+  WatchPrinter whole(Console(Format::text), 0, {.keyspace = "bank", .from = Revision(1)});
   EXPECT_EQ(whole.resume(both).flags, " --resume 17:0 --resume 18:0");
 }
 
 TEST_F(WatchPrinterTest, AQuietPartitionOfAWatchFromNowOnIsNamedUntilItHasAnswered) {
-  WatchPrinter told(Format::text, 0, {.keyspace = "bank"});
+  WatchPrinter told(Console(Format::text), 0, {.keyspace = "bank"});
   told.take(batch(17, {}, 7));
   EXPECT_EQ(told.resume(both).flags, " --resume 17:7");
   EXPECT_EQ(told.resume(both).unknown, std::vector{PartitionId(18)});
@@ -62,38 +62,38 @@ TEST_F(WatchPrinterTest, AQuietPartitionOfAWatchFromNowOnIsNamedUntilItHasAnswer
 TEST_F(WatchPrinterTest, APartitionThatTheWishDidNotNameBesideOthersIsToldFromItsBeginning) {
   caller::WatchRange range{.keyspace = "bank"};
   range.resume = {{PartitionId(17), Revision(42)}};
-  WatchPrinter told(Format::text, 0, range);
+  WatchPrinter told(Console(Format::text), 0, range);
   EXPECT_EQ(told.resume(both).flags, " --resume 17:42 --resume 18:0");
   EXPECT_TRUE(told.resume(both).unknown.empty());
   range.from = Revision(5);
-  EXPECT_EQ(WatchPrinter(Format::text, 0, range).resume(both).flags, " --resume 17:42 --resume 18:4");
+  EXPECT_EQ(WatchPrinter(Console(Format::text), 0, range).resume(both).flags, " --resume 17:42 --resume 18:4");
 }
 
 TEST_F(WatchPrinterTest, WhatComesAfterTheLastThatIsShownMovesNoPlace) {
   caller::WatchRange range{.keyspace = "bank"};
   range.resume = {{PartitionId(18), Revision(9)}};
-  WatchPrinter told(Format::text, 1, range);
+  WatchPrinter told(Console(Format::text), 1, range);
   told.take(batch(17, {5, 6}, 6));
   EXPECT_TRUE(told.is_over());
   told.take(batch(18, {10}, 10));
   told.take(batch(17, {}, 8));
   told.take(batch(18, {}, 12));
   EXPECT_EQ(told.resume(both).flags, " --resume 17:5 --resume 18:9");
-  WatchPrinter fresh(Format::text, 1, {.keyspace = "bank"});
+  WatchPrinter fresh(Console(Format::text), 1, {.keyspace = "bank"});
   fresh.take(batch(17, {5}, 6));
   fresh.take(batch(18, {10}, 10));
   EXPECT_EQ(fresh.resume(both).flags, " --resume 17:6 --resume 18:9") << "and not 18:0, which would tell everything";
 }
 
 TEST_F(WatchPrinterTest, ARevisionThatIsShownInPartComesAgain) {
-  WatchPrinter told(Format::text, 2, {.keyspace = "bank"});
+  WatchPrinter told(Console(Format::text), 2, {.keyspace = "bank"});
   told.take(batch(17, {5, 6, 6}, 6));
   EXPECT_EQ(told.resume({PartitionId(17)}).flags, " --resume 17:5");
 }
 
 // Each partition has revisions of its own: from revision 1001 on, 18 would show nothing for long.
 TEST_F(WatchPrinterTest, CompactedHistoryMovesThePlaceOfItsOwnPartitionOnly) {
-  WatchPrinter told(Format::text, 0, {.keyspace = "bank", .from = Revision(1)});
+  WatchPrinter told(Console(Format::text), 0, {.keyspace = "bank", .from = Revision(1)});
   told.take(batch(18, {1, 2}, 50));
   Response gone = refuse({}, Code::compacted, "gone");
   gone.results.emplace().compacted = Revision(1000);
@@ -124,7 +124,7 @@ class FullOutput {
 
 TEST_F(WatchPrinterTest, NamesNoPlaceBehindAnEventThatDidNotArrive) {
   for (const Format format : {Format::text, Format::json}) {
-    WatchPrinter told(format, 70, {.keyspace = "bank"});
+    WatchPrinter told(Console(format), 70, {.keyspace = "bank"});
     told.take(batch(17, {4, 5}, 5));
     {
       const FullOutput full;
@@ -136,14 +136,14 @@ TEST_F(WatchPrinterTest, NamesNoPlaceBehindAnEventThatDidNotArrive) {
     told.take(batch(18, {10}, 10));
     EXPECT_EQ(told.resume(both).flags, " --resume 17:5 --resume 18:9");
   }
-  WatchPrinter first(Format::text, 0, {.keyspace = "bank"});
+  WatchPrinter first(Console(Format::text), 0, {.keyspace = "bank"});
   const FullOutput full;
   first.take(batch(17, {6}, 6));
   EXPECT_EQ(first.resume({PartitionId(17)}).flags, " --resume 17:5") << "though nothing was known before";
 }
 
 TEST_F(WatchPrinterTest, KeepsThePlaceOfAPartitionWhoseFirstProgressDidNotArrive) {
-  WatchPrinter told(Format::json, 0, {.keyspace = "bank"});
+  WatchPrinter told(Console(Format::json), 0, {.keyspace = "bank"});
   const FullOutput full;
   told.take(batch(17, {}, 7));
   EXPECT_TRUE(told.lost().has_value());

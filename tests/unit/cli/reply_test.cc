@@ -1,13 +1,12 @@
 // Exit codes and durations: what scripts rely on.
-#include "cli/common/output.h"
-
 #include <gtest/gtest.h>
 
 #include <fstream>
 
 #include <nlohmann/json.hpp>
 
-#include "cli/commands.h"
+#include "base/units.h"
+#include "cli/data/reply.h"
 #include "kv/map_age.h"
 #include "tests/json_schema.h"
 #include "tests/places.h"
@@ -41,10 +40,11 @@ struct Printed {
   std::string err;
 };
 
-Printed printed(const Show& show, const Response& response) {
+Printed printed(Format format, const Show& show, const Response& response) {
   testing::internal::CaptureStdout();
   testing::internal::CaptureStderr();
-  show_response(show, "k", response);
+  const Console console(format);
+  console.print(reply_output(console, show, response));
   std::fflush(stdout);
   Printed text;
   text.out = testing::internal::GetCapturedStdout();
@@ -53,7 +53,7 @@ Printed printed(const Show& show, const Response& response) {
 }
 
 Printed printed(Format format, std::string_view verb, const Response& response) {
-  return printed({.format = format, .verb = verb}, response);
+  return printed(format, Show{.name = verb, .key = "k", .is_read = verb == "get"}, response);
 }
 
 std::string shown(Format format, const std::string& hint) {
@@ -122,10 +122,10 @@ TEST(Receipt, OfLaterPagesRepeatsNoRemark) {
   Response page = told_in_full();
   page.results.emplace();
   page.receipt.read_path = ReadPath::local;
-  const std::string first = printed({.verb = "scan"}, page).err;
+  const std::string first = printed(Format::text, Show{.name = "scan"}, page).err;
   for (const char* part : {"may be stale", "teaching keyspace: --sloppy", "by a quorum for 12 s"})
     EXPECT_NE(first.find(part), std::string::npos) << part << " in " << first;
-  EXPECT_EQ(printed({.verb = "scan", .is_next_page = true}, page).err, "");
+  EXPECT_EQ(printed(Format::text, Show{.name = "scan", .is_next_page = true}, page).err, "");
 }
 
 Response read_at_one() {
