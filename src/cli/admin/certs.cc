@@ -1,14 +1,11 @@
 // `rift certs`: a small certificate authority, for people who have none.
 #include <fmt/chrono.h>
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include "access/certificates.h"
-#include "chaos/live/network.h"
+#include "base/node_name.h"
 #include "cli/admin/old_authority.h"
-#include "cli/commands.h"
-#include "cli/common/empty_word.h"
+#include "cli/command/command.h"
 #include "cli/common/json_parts.h"
 
 namespace rift::cli {
@@ -17,6 +14,7 @@ namespace {
 constexpr std::uint32_t certificate_days_max = 36500;
 
 struct CertsOptions {
+  std::string kind;  // init, node or client
   std::string authority = "riftkv-ca";
   std::string name;
   std::string out;
@@ -30,7 +28,8 @@ struct MadeCertificate {
   std::string next_step;
 };
 
-Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOptions& options) {
+Result<MadeCertificate> make_certificate(const CertsOptions& options) {
+  const std::string& kind = options.kind;
   if (options.days == 0 || options.days > certificate_days_max)
     return rift::fail(Code::invalid, fmt::format("--days must be from 1 to {}", certificate_days_max));
   const std::chrono::days life(options.days);
@@ -45,7 +44,7 @@ Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOpt
     return rift::fail(Code::invalid, authority.error().detail +
                                          "; specify the CA directory with --ca, or create one with `rift certs init`");
   access::Subject subject{.hosts = options.hosts, .life = life};
-  if (kind == "node") subject.node = TRY(chaos::live::parse_node(options.name));
+  if (kind == "node") subject.node = TRY(parse_node(options.name));
   if (kind == "client") subject.user = options.name;
   const std::string folder =
       !options.out.empty() ? options.out : (kind == "node" ? to_string(subject.node) : subject.user) + "-tls";
@@ -63,55 +62,69 @@ Result<MadeCertificate> make_certificate(const std::string& kind, const CertsOpt
                              : "Set RIFT_TLS to this directory."};
 }
 
-Exit run_certs(const Context& context, const std::string& kind, const CertsOptions& options) {
-  const auto made = make_certificate(kind, options);
+Output run_certs(const CertsOptions& options, const Console&) {
+  const auto made = make_certificate(options);
   const auto end = made ? access::end_of(made->certificate) : Failed(made.error());
-  if (!end)
-    return show_error(context.format,
-                      {end.error().code == Code::io ? Code::invalid : end.error().code, end.error().detail});
-  if (context.format == Format::json) {
-    write_json({{"schema", "rift.certs/1"}, {"folder", made->folder}, {"end_ms", json_moment(*end)}});
-  } else {
-    write_out("{} is valid until {:%F}. {}\n", made->folder,
-              fmt::gmtime(static_cast<std::time_t>(end->time_since_epoch().count() / 1000)), made->next_step);
-  }
-  return Exit::done;
+  if (!end) return refusal({end.error().code == Code::io ? Code::invalid : end.error().code, end.error().detail});
+  Output output(Json{{"schema", "rift.certs/1"}, {"folder", made->folder}, {"end_ms", json_moment(*end)}});
+  const auto seconds = static_cast<std::time_t>(end->time_since_epoch().count() / 1000);
+  return output.line("{} is valid until {:%F}. {}", made->folder, fmt::gmtime(seconds), made->next_step);
+}
+
+Command certificate_maker(About about) {
+  Command command(std::move(about));
+  auto& options = command.runs(run_certs);
+  options.kind = command.verb();
+  options.days = options.kind == "init" ? 3650 : 365;
+  command.add("--ca", options.authority, "CA directory")
+      .from_variable("RIFT_CA")
+      .shows_default()
+      .not_empty("no directory");
+  command.add_exact("--days", options.days, "Validity period in days");
+  command.add_format();
+  if (options.kind == "init") return command;
+  const bool is_node = options.kind == "node";
+  command
+      .add("name", options.name, is_node ? "Node, such as n1" : "A user from `rift auth ls`, or root for full access")
+      .required();
+  command.add("--out", options.out, "Output directory for ca.crt, tls.crt and tls.key (default: NAME-tls)")
+      .not_empty("NAME-tls");
+  if (is_node)
+    command
+        .add("--host", options.hosts,
+             "Host names and IP addresses that Redis clients and Prometheus connect to (default: those of "
+             "the existing certificate)")
+        .comma_separated()
+        .one_word();
+  return command;
 }
 
 }  // namespace
 
-void add_certs(CLI::App& app, Context& context) {
-  CLI::App* group = app.add_subcommand("certs", "Create a CA, and TLS certificates for nodes and users");
-  group->require_subcommand(1);
-  group->footer("Example:  rift certs init && rift certs node n1 && rift certs client root");
-  const auto add_verb = [&](const std::string& kind, const char* example, const char* help) {
-    auto options = std::make_shared<CertsOptions>();
-    options->days = kind == "init" ? 3650 : 365;
-    CLI::App* verb = group->add_subcommand(kind, help);
-    verb->footer(fmt::format("Example:  rift certs {}{}", kind, example));
-    refuse_empty(
-        verb->add_option("--ca", options->authority, "CA directory")->envname("RIFT_CA")->capture_default_str(),
-        "no directory");
-    add_number(*verb, "--days", options->days, "Validity period in days");
-    add_format(*verb, context);
-    verb->callback([&context, options, kind] { context.exit = run_certs(context, kind, *options); });
-    if (kind == "init") return;
-    verb->add_option("name", options->name,
-                     kind == "node" ? "Node, such as n1" : "A user from `rift auth ls`, or root for full access")
-        ->required();
-    refuse_empty(
-        verb->add_option("--out", options->out, "Output directory for ca.crt, tls.crt and tls.key (default: NAME-tls)"),
-        "NAME-tls");
-    if (kind == "node")
-      verb->add_option("--host", options->hosts,
-                       "Host names and IP addresses that Redis clients and Prometheus connect to (default: those of "
-                       "the existing certificate)")
-          ->delimiter(',')
-          ->allow_extra_args(false);
-  };
-  add_verb("init", "", "Create a CA: ca.crt and ca.key");
-  add_verb("node", " n1 --host 10.0.0.1", "Issue or renew a node certificate");
-  add_verb("client", " root", "Issue or renew a client certificate, which authenticates a user without a token");
+Command certs_command() {
+  return Command({.name = "certs",
+                  .group = HelpGroup::run_a_cluster,
+                  .position = 70,
+                  .summary = "Create a CA, and TLS certificates for nodes and users",
+                  .example = "rift certs init && rift certs node n1 && rift certs client root"});
+}
+
+Command certs_init_command() {
+  return certificate_maker(
+      {.name = "certs init", .summary = "Create a CA: ca.crt and ca.key", .example = "rift certs init"});
+}
+
+Command certs_node_command() {
+  return certificate_maker({.name = "certs node",
+                            .summary = "Issue or renew a node certificate",
+                            .example = "rift certs node n1 --host 10.0.0.1"});
+}
+
+Command certs_client_command() {
+  return certificate_maker(
+      {.name = "certs client",
+       .summary = "Issue or renew a client certificate, which authenticates a user without a token",
+       .example = "rift certs client root"});
 }
 
 }  // namespace rift::cli

@@ -1,9 +1,9 @@
-#include "cli/admin/init.h"
-
+// `rift init`: makes this machine the first node of a secured cluster.
 #include <filesystem>
 
 #include "admin/bootstrap.h"
 #include "cli/admin/setup_command.h"
+#include "client/admin.h"
 
 namespace rift::cli {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 constexpr std::chrono::days authority_life{3650};
 constexpr NodeId first_node{1};
 
-Result<void> init_machine(const SetupOptions& options) {
+Result<Output> init_machine(const SetupOptions& options) {
   const Machine machine = TRY(prepare_machine(options.machine, first_node));
   std::error_code ignored;
   // The service must be able to enter it.
@@ -32,23 +32,24 @@ Result<void> init_machine(const SetupOptions& options) {
   if (TRY(AdminClient(address).identity()).identity.cluster.is_zero()) TRY(admin::found_cluster({address}));
   TRY(admin::wait_until_ready({address}));
   const std::string etc = machine.folder == Machine::usual_folder ? "" : " --etc " + shell_word(machine.folder);
-  write_out(
+  return Output().line(
       "n1 serves at {}, with TLS and authentication.\n"
       "To administer it from this shell:   . {}\n"
       "To add another machine:             rift invite n2{} > n2.token\n"
-      "Then, on that machine:              rift join n2.token{}\n",
+      "Then, on that machine:              rift join n2.token{}",
       address, shell_word(machine.folder + "/env"), etc, machine.region.empty() ? "" : " --region NAME");
-  return {};
 }
 
 }  // namespace
 
-void add_init(CLI::App& app, Context& context) {
-  add_setup_command(app, context,
-                    {.name = "init",
-                     .example = "",
-                     .help = "Set up this machine as the first node of a secured cluster",
-                     .run = init_machine});
+Command init_command() {
+  Command command({.name = "init",
+                   .group = HelpGroup::run_a_cluster,
+                   .position = 10,
+                   .summary = "Set up this machine as the first node of a secured cluster",
+                   .example = "rift init"});
+  add_machine_flags(command, add_setup(command, init_machine).machine);
+  return command;
 }
 
 }  // namespace rift::cli

@@ -1,13 +1,11 @@
-#include "cli/admin/invite.h"
-
+// `rift invite`: prints the token with which another machine joins.
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
 #include "access/sealed_key.h"
 #include "access/token.h"
 #include "base/address.h"
+#include "base/node_name.h"
 #include "base/wall.h"
-#include "chaos/live/network.h"
 #include "cli/admin/invitation.h"
 #include "cli/admin/old_authority.h"
 #include "cli/admin/setup_command.h"
@@ -44,7 +42,20 @@ Result<Invitation> seal_invitation(Invitation invitation, const access::KeyPair&
   return invitation;
 }
 
-Result<void> invite_machine(const SetupOptions& options) {
+Output invitation_output(const Invitation& invitation, const topology::Catalog& catalog) {
+  Output output;
+  output.text(invitation_text(invitation));
+  output.note(
+      "This token gives full access to the cluster until {} has joined with it, for {} hours at most. To revoke it: "
+      "rift auth rm {}",
+      to_string(invitation.node), invitation_life.count(), invitation.user);
+  return output.note(
+      "Copy this token to the new machine over a secure channel, run `rift join{} FILE` there, and delete both "
+      "copies.",
+      catalog.member(invitation.node) != nullptr ? " --replace" : "");
+}
+
+Result<Output> invite_machine(const SetupOptions& options) {
   const Machine& machine = options.machine;
   const auto authority = access::read_authority(machine.authority_folder());
   if (!authority)
@@ -65,7 +76,7 @@ Result<void> invite_machine(const SetupOptions& options) {
   if (is_wildcard(own.host)) own.host = "127.0.0.1";
   AdminClient admin(to_string(own), std::chrono::seconds(5), {.tls = config.tls.path, .uses_environment = false});
   const topology::Catalog catalog = TRY(admin.catalog());
-  Invitation invitation{.node = TRY(chaos::live::parse_node(options.word)), .endpoints = {}, .identity = {}};
+  Invitation invitation{.node = TRY(parse_node(options.word)), .endpoints = {}, .identity = {}};
   for (const auto& [node, member] : catalog.members) {
     if (node != invitation.node) invitation.endpoints.push_back(member.client_address);
   }
@@ -79,35 +90,29 @@ Result<void> invite_machine(const SetupOptions& options) {
   remove_expired_invitations(admin, catalog);
   invitation = TRY(seal_invitation(invitation, *authority, admin));
   make_output_private();
-  write_out("{}", invitation_text(invitation));
-  tell(
-      "This token gives full access to the cluster until {} has joined with it, for {} hours at most. To revoke it: "
-      "rift auth rm {}\n",
-      to_string(invitation.node), invitation_life.count(), invitation.user);
-  tell(
-      "Copy this token to the new machine over a secure channel, run `rift join{} FILE` there, and delete both "
-      "copies.\n",
-      catalog.member(invitation.node) != nullptr ? " --replace" : "");
-  return {};
+  return invitation_output(invitation, catalog);
 }
 
 }  // namespace
 
-void add_invite(CLI::App& app, Context& context) {
-  const auto [invite_it, invited] = add_setup_command(app, context,
-                                                      {.name = "invite",
-                                                       .example = " n2 > n2.token",
-                                                       .help = "Print a join token for another machine",
-                                                       .run = invite_machine});
-  invite_it
-      ->add_option("node", invited->word,
-                   "ID of the new node, such as n2; reusing the ID of a lost node makes its key valid again")
-      ->required();
-  invite_it
-      ->add_option("--host", invited->hosts,
-                   "Host names and IP addresses of the new node that Redis clients and Prometheus will connect to")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+Command invite_command() {
+  Command command({.name = "invite",
+                   .group = HelpGroup::run_a_cluster,
+                   .position = 20,
+                   .summary = "Print a join token for another machine",
+                   .example = "rift invite n2 > n2.token"});
+  auto& options = add_setup(command, invite_machine);
+  command
+      .add("node", options.word,
+           "ID of the new node, such as n2; reusing the ID of a lost node makes its key valid again")
+      .required()
+      .offers(Offer::nodes);
+  command
+      .add("--host", options.hosts,
+           "Host names and IP addresses of the new node that Redis clients and Prometheus will connect to")
+      .comma_separated()
+      .one_word();
+  return command;
 }
 
 }  // namespace rift::cli

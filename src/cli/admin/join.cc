@@ -3,16 +3,13 @@
 #include <filesystem>
 
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
 #include "access/sealed_key.h"
 #include "admin/bootstrap.h"
 #include "admin/members.h"
 #include "base/text_file.h"
 #include "base/wall.h"
-#include "cli/admin/init.h"
 #include "cli/admin/invitation.h"
-#include "cli/admin/invite.h"
 #include "cli/admin/setup_command.h"
 #include "topology/join_user.h"
 #include "topology/owners.h"
@@ -117,7 +114,7 @@ Result<void> become_member(const Machine& machine, const Invitation& invitation,
   return Failed(joined.error());
 }
 
-Result<void> join_machine(const SetupOptions& options) {
+Result<Output> join_machine(const SetupOptions& options) {
   if (options.word.starts_with('{'))
     return rift::fail(
         Code::invalid,
@@ -131,7 +128,7 @@ Result<void> join_machine(const SetupOptions& options) {
   invitation = TRY(unseal_invitation(invitation, machine));
   const RunningNode node = TRY(set_up_node(machine, invitation.node, invitation.identity));
   const std::string& address = node.address;
-  auto joined = become_member(machine, invitation, address, options);
+  const auto joined = become_member(machine, invitation, address, options);
   // After any other error, the cluster may already count on this node.
   const bool is_refused = !joined && (joined.error().code == Code::invalid || joined.error().code == Code::denied);
   if (is_refused && stop_unused_node(machine, node)) {
@@ -139,35 +136,33 @@ Result<void> join_machine(const SetupOptions& options) {
   } else {
     report_process(machine, node);
   }
-  if (!joined) return joined;
+  if (!joined) return Failed(joined.error());
   auto revoked = revoke_invitations(invitation.node, address);
   if (!revoked) tell("The token is still valid. Repeat this command to finish, which revokes it.\n");
   const topology::Catalog catalog = TRY(std::move(revoked));
-  write_out("{} serves at {}; the cluster has {} nodes.\nTo administer it from this shell:   . {}\n",
-            to_string(invitation.node), address, catalog.members.size(), shell_word(machine.folder + "/env"));
+  Output output;
+  output.line("{} serves at {}; the cluster has {} nodes.\nTo administer it from this shell:   . {}",
+              to_string(invitation.node), address, catalog.members.size(), shell_word(machine.folder + "/env"));
   if (catalog.keyspaces.size() > 1 && !options.replaces)
-    write_out("To give it its share of the data:   rift keyspace rebalance\n");
-  return {};
+    output.line("To give it its share of the data:   rift keyspace rebalance");
+  return output;
 }
 
 }  // namespace
 
-void add_machine_setup(CLI::App& app, Context& context) {
-  add_init(app, context);
-  add_invite(app, context);
-  const auto [join_it, joined] =
-      add_setup_command(app, context,
-                        {.name = "join",
-                         .example = " n2.token",
-                         .help = "Add this machine to a cluster, using a token from `rift invite`",
-                         .run = join_machine});
-  join_it->add_option("token", joined->word, "Token file from `rift invite`; - reads stdin")->required();
-  join_it->add_flag("--replace", joined->replaces,
-                    "Replace the dead member with this ID, whose data is permanently lost");
-  join_it
-      ->add_flag("--accept-loss", joined->accepts_loss,
-                 "Proceed even if writes that only the dead member had may be lost")
-      ->needs("--replace");
+Command join_command() {
+  Command command({.name = "join",
+                   .group = HelpGroup::run_a_cluster,
+                   .position = 30,
+                   .summary = "Add this machine to a cluster, using a token from `rift invite`",
+                   .example = "rift join n2.token"});
+  auto& options = add_setup(command, join_machine);
+  add_machine_flags(command, options.machine);
+  command.add("token", options.word, "Token file from `rift invite`; - reads stdin").required();
+  command.add("--replace", options.replaces, "Replace the dead member with this ID, whose data is permanently lost");
+  command.add("--accept-loss", options.accepts_loss, "Proceed even if writes that only the dead member had may be lost")
+      .needs("--replace");
+  return command;
 }
 
 }  // namespace rift::cli

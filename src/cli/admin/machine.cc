@@ -15,7 +15,7 @@
 #include "base/private_folder.h"
 #include "base/text_file.h"
 #include "cli/admin/service.h"
-#include "cli/commands.h"
+#include "cli/command/streams.h"
 #include "client/admin.h"
 #include "server/advertise.h"
 #include "server/config_text.h"
@@ -102,10 +102,10 @@ Result<Machine> apply_new_flags(Machine machine, const server::Config& present) 
                         .host = parse_address(present.advertise).value_or(Address()).host,
                         .port = listen.port,
                         .region = present.region};
-  if (!machine.given.contains("--data")) machine.data = earlier.data;
-  if (!machine.given.contains("--host")) machine.host = earlier.host;
-  if (!machine.given.contains("--port")) machine.port = earlier.port;
-  if (!machine.given.contains("--region")) machine.region = earlier.region;
+  if (!machine.given.data) machine.data = earlier.data;
+  if (!machine.given.host) machine.host = earlier.host;
+  if (!machine.given.port) machine.port = earlier.port;
+  if (!machine.given.region) machine.region = earlier.region;
   machine.keeps_settings = closed_settings(machine, present.node) == closed_settings(earlier, present.node);
   if (machine.keeps_settings) return machine;
   const auto running = AdminClient(dialled(listen), identity_limit, {.tls = present.tls.path}).identity();

@@ -6,22 +6,29 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
+#include <vector>
 
 #include "access/certificates.h"
 
 namespace rift::cli {
 
 struct Machine {
+  struct Given {
+    bool data = false;
+    bool host = false;
+    bool port = false;
+    bool region = false;
+  };
+
   static constexpr const char* usual_folder = "/etc/riftkv";
   std::string folder = usual_folder;
   std::string data = "/var/lib/riftkv";
-  std::string host{};             // by which others reach it; empty: the node chooses
-  std::uint32_t port = 7001;      // for clients; plus 100 for peers, plus 1000 for HTTP
-  std::string region{};           // empty: none
-  std::set<std::string> given{};  // the flags that the user has typed
-  bool keeps_settings = false;    // prepare_machine() has found node.toml in order
+  std::string host{};           // by which others reach it; empty: the node chooses
+  std::uint32_t port = 7001;    // for clients; plus 100 for peers, plus 1000 for HTTP
+  std::string region{};         // empty: none
+  Given given{};                // the flags that the user has typed
+  bool keeps_settings = false;  // prepare_machine() has found node.toml in order
 
   std::string config_path() const { return folder + "/node.toml"; }
   std::string authority_folder() const { return folder + "/ca"; }

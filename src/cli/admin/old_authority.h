@@ -4,7 +4,7 @@
 #include <string>
 
 #include "access/certificates.h"
-#include "cli/commands.h"
+#include "cli/command/streams.h"
 
 namespace rift::cli {
 

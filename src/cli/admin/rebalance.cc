@@ -1,13 +1,12 @@
 #include "cli/admin/rebalance.h"
 
+#include <cstdio>
+
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include "admin/moves.h"
 #include "admin/rebalance.h"
 #include "base/node_list.h"
-#include "cli/common/empty_word.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
@@ -18,7 +17,6 @@
 namespace rift::cli {
 namespace {
 
-using json = nlohmann::ordered_json;
 using admin::Rebalancing;
 
 struct RebalanceOptions {
@@ -65,65 +63,63 @@ std::string summary_of(const Rebalancing& rebalancing, const RebalanceOptions& o
   return moves + " finished";
 }
 
-void print_json(const Rebalancing& rebalancing, const RebalanceOptions& options) {
-  const bool is_begun = options.no_wait && !rebalancing.moves.empty();
-  json value = {{"schema", "rift.keyspace_rebalance/1"},
-                {"state", options.abort ? "aborted"
-                          : is_begun    ? "begun"
-                                        : "finished"},
-                {"dry_run", options.dry_run},
-                {"map_epoch", json_number(rebalancing.map.epoch.value())},
-                {"moves", json::array()},
-                {"skipped", json::array()}};
-  if (options.dry_run) value["state"] = "planned";
-  for (const admin::Move& move : rebalancing.moves) {
-    value["moves"].push_back({{"keyspace", move.keyspace},
-                              {"partition", move.partition},
-                              {"from", json_nodes(move.from)},
-                              {"to", json_nodes(move.to)}});
-  }
-  for (const auto& [name, why] : rebalancing.skipped) value["skipped"].push_back({{"keyspace", name}, {"why", why}});
-  write_json(value);
+std::string_view rebalancing_state(const Rebalancing& rebalancing, const RebalanceOptions& options) {
+  if (options.dry_run) return "planned";
+  if (options.abort) return "aborted";
+  return options.no_wait && !rebalancing.moves.empty() ? "begun" : "finished";
 }
 
-Result<topology::Catalog> finish(const admin::Members& members, const Rebalancing& rebalancing) {
+Json move_json(const admin::Move& move) {
+  return {{"keyspace", move.keyspace},
+          {"partition", move.partition},
+          {"from", json_nodes(move.from)},
+          {"to", json_nodes(move.to)}};
+}
+
+Json rebalancing_json(const Rebalancing& rebalancing, const RebalanceOptions& options) {
+  Json skipped = Json::array();
+  for (const auto& [name, why] : rebalancing.skipped) skipped.push({{"keyspace", name}, {"why", why}});
+  return {{"schema", "rift.keyspace_rebalance/1"},
+          {"state", rebalancing_state(rebalancing, options)},
+          {"dry_run", options.dry_run},
+          {"map_epoch", json_number(rebalancing.map.epoch.value())},
+          {"moves", Json::array_of(rebalancing.moves, move_json)},
+          {"skipped", skipped}};
+}
+
+Result<topology::Catalog> finish_moves(const admin::Members& members, const Rebalancing& rebalancing) {
   std::set<std::string> keyspaces;
   for (const admin::Move& move : rebalancing.moves) keyspaces.insert(move.keyspace);
   if (keyspaces.empty()) return rebalancing.map;
   return await_moves(members, rebalancing.map, keyspaces);
 }
 
-Result<Rebalancing> begin(const admin::Members& members, const RebalanceOptions& options) {
+Result<Rebalancing> begin_moves(const admin::Members& members, const RebalanceOptions& options) {
   using Moves = topology::KeyspaceAlteration::Moves;
   const admin::RebalanceRequest request{.keyspace = options.name,
                                         .moves = options.abort ? Moves::abort : Moves::rebalance};
   return admin::rebalance(members, request, options.dry_run ? admin::Run::dry : admin::Run::for_real);
 }
 
-Exit rebalance(const Context& context, const RebalanceOptions& options) {
+Output run_rebalance(const RebalanceOptions& options, const Console& console) {
   const auto limit = parse_duration(options.limit);
-  if (!limit) return show_error(context.format, limit.error(), "rift keyspace rebalance --limit 5m");
+  if (!limit) return refusal(limit.error(), "rift keyspace rebalance --limit 5m");
   const auto endpoints = endpoints_of(options.target);
-  if (!endpoints)
-    return show_error(context.format, endpoints.error(), unreachable_hint(options.target, endpoints.error()));
+  if (!endpoints) return refusal(endpoints.error(), unreachable_hint(options.target, endpoints.error()));
   const admin::Members members(await_fresh_view(*endpoints), *limit);
-  auto rebalancing = begin(members, options);
-  if (!rebalancing) return show_error(context.format, rebalancing.error(), "rift keyspace ls" + options.target.flag());
-  if (context.format == Format::text) {
-    put_out(lines_of(*rebalancing, options));
-    std::fflush(stdout);  // the wait may be long
-  }
+  auto rebalancing = begin_moves(members, options);
+  if (!rebalancing) return refusal(rebalancing.error(), "rift keyspace ls" + options.target.flag());
+  console.print(Output().text(lines_of(*rebalancing, options)));
+  std::fflush(stdout);  // the wait may be long
   if (!options.dry_run && !options.abort && !options.no_wait) {
-    auto finished = finish(members, *rebalancing);
+    auto finished = finish_moves(members, *rebalancing);
     if (!finished) {
-      return show_error(context.format, finished.error(),
-                        fmt::format("rift status{0}   |   rift keyspace rebalance --abort{0}", options.target.flag()));
+      return refusal(finished.error(),
+                     fmt::format("rift status{0}   |   rift keyspace rebalance --abort{0}", options.target.flag()));
     }
     rebalancing->map = std::move(*finished);
   }
-  context.format == Format::json ? print_json(*rebalancing, options)
-                                 : write_out("{}\n", summary_of(*rebalancing, options));
-  return Exit::done;
+  return Output(rebalancing_json(*rebalancing, options)).line("{}", summary_of(*rebalancing, options));
 }
 
 }  // namespace
@@ -137,27 +133,32 @@ Result<topology::Catalog> await_moves(const admin::Members& members, const topol
 Result<topology::Catalog> rebalance_all(const admin::Members& members) {
   const Rebalancing rebalancing = TRY(admin::rebalance(members, {}));
   say(stderr, lines_of(rebalancing, {}));
-  return finish(members, rebalancing);
+  return finish_moves(members, rebalancing);
 }
 
-void add_rebalance(CLI::App& keyspace, Context& context) {
-  auto options = std::make_shared<RebalanceOptions>();
-  CLI::App* verb =
-      keyspace.add_subcommand("rebalance", "Spread the replicas evenly across the regions and members, online");
-  verb->footer(
-      "Run this after adding or labelling nodes, or to restore ap replicas after losing one. The moves\n"
-      "continue even if this command is interrupted. node.repair_rate limits how fast they copy ap data.\n"
-      "Example:  rift keyspace rebalance carts --dry-run");
-  refuse_empty(verb->add_option("keyspace", options->name, "Keyspace (default: all)"), "all keyspaces");
-  verb->add_flag("--dry-run", options->dry_run, "Show the planned moves without starting them");
-  verb->add_flag("--abort", options->abort,
-                 "Abort all moves of ap partitions, including those of `keyspace alter` and `members remove`. "
-                 "Partitions that have moved stay where they are");
-  verb->add_flag("--no-wait", options->no_wait, "Return once the moves have started");
-  verb->add_option("--limit", options->limit, limit_without_progress)->capture_default_str();
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = rebalance(context, *options); });
+void add_progress_limit(Command& command, std::string& limit) {
+  command.add("--limit", limit, "Stop waiting after this time without progress").shows_default();
+}
+
+Command keyspace_rebalance_command() {
+  Command command(
+      {.name = "keyspace rebalance",
+       .position = 20,
+       .summary = "Spread the replicas evenly across the regions and members, online",
+       .details = "Run this after adding or labelling nodes, or to restore ap replicas after losing one. The moves\n"
+                  "continue even if this command is interrupted. node.repair_rate limits how fast they copy ap data.",
+       .example = "rift keyspace rebalance carts --dry-run"});
+  auto& options = command.runs(run_rebalance);
+  command.add("keyspace", options.name, "Keyspace (default: all)").not_empty("all keyspaces").offers(Offer::keyspaces);
+  command.add("--dry-run", options.dry_run, "Show the planned moves without starting them");
+  command.add("--abort", options.abort,
+              "Abort all moves of ap partitions, including those of `keyspace alter` and `members remove`. "
+              "Partitions that have moved stay where they are");
+  command.add("--no-wait", options.no_wait, "Return once the moves have started");
+  add_progress_limit(command, options.limit);
+  add_survey_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

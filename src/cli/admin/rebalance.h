@@ -5,14 +5,12 @@
 #include <string>
 
 #include "admin/members.h"
-#include "cli/commands.h"
+#include "cli/command/command.h"
 
 namespace rift::cli {
 
-// The help of --limit for verbs that wait for moves.
-inline constexpr const char* limit_without_progress = "Stop waiting after this time without progress";
-
-void add_rebalance(CLI::App& keyspace, Context& context);
+// The --limit of verbs that wait for moves.
+void add_progress_limit(Command& command, std::string& limit);
 
 // Waits for the moves that `changed` asks for in these keyspaces, and shows their progress.
 Result<topology::Catalog> await_moves(const admin::Members& members, const topology::Catalog& changed,

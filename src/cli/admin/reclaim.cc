@@ -1,14 +1,8 @@
 // `rift reclaim`: makes each member free the disk space of deleted data, and waits for that.
-#include <unistd.h>
-
+#include <algorithm>
 #include <thread>
 
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
-
 #include "base/limits.h"
-#include "cli/commands.h"
-#include "cli/common/empty_word.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/local/supervise.h"
@@ -18,6 +12,11 @@ namespace rift::cli {
 namespace {
 
 constexpr auto reclaim_poll_interval = std::chrono::milliseconds(200);
+
+struct ReclaimOptions {
+  Target target;
+  std::string only;  // empty: all members
+};
 
 struct ReclaimReport {
   NodeId node;
@@ -32,7 +31,7 @@ std::string sizes_of(const ReclaimReport& report) {
   return fmt::format("{:.1f} MiB -> {:.1f} MiB", mebi(report.bytes_before.value_or(0)), mebi(report.bytes_after));
 }
 
-ReclaimReport reclaim_on(NodeId node, AdminClient admin, Format format) {
+ReclaimReport reclaim_on(NodeId node, AdminClient admin, const Console& console) {
   auto state = admin.reclaim(/*starts=*/true);
   if (!state) {
     const Error& error = state.error();
@@ -42,7 +41,7 @@ ReclaimReport reclaim_on(NodeId node, AdminClient admin, Format format) {
   }
   ReclaimReport report{.node = node, .bytes_before = state->stored_bytes, .bytes_after = state->stored_bytes};
   const std::uint64_t finished_before = state->finished;
-  const bool shows_progress = format != Format::json && is_terminal(STDERR_FILENO);
+  const bool shows_progress = console.shows_progress();
   while (state && state->is_running) {
     if (shows_progress) tell("{}  compacting  {}", to_string(node), sizes_of(report));
     std::this_thread::sleep_for(reclaim_poll_interval);
@@ -60,68 +59,74 @@ ReclaimReport reclaim_on(NodeId node, AdminClient admin, Format format) {
   return report;
 }
 
-void print_reclaimed(const ReclaimReport& report) {
+std::string reclaimed_line(const ReclaimReport& report) {
   std::string line = to_string(report.node);
   if (report.bytes_before) line += "  " + sizes_of(report);
   if (report.outcome != Outcome::done)
     line += (report.outcome == Outcome::unknown ? "  UNKNOWN  " : "  NOT DONE  ") + report.why;
-  write_out("{}\n", line);
+  return line + "\n";
 }
 
-nlohmann::ordered_json reclaimed_json(const ReclaimReport& report) {
-  nlohmann::ordered_json value = {{"node", report.node.value()}, {"outcome", to_string(report.outcome)}};
+Json reclaimed_json(const ReclaimReport& report) {
+  Json value = {{"node", report.node.value()}, {"outcome", to_string(report.outcome)}};
   if (report.bytes_before) {
-    value["bytes_before"] = json_number(*report.bytes_before);
-    value["bytes_after"] = json_number(report.bytes_after);
+    value.set("bytes_before", json_number(*report.bytes_before));
+    value.set("bytes_after", json_number(report.bytes_after));
   }
-  if (!report.why.empty()) value["why"] = report.why;
+  if (!report.why.empty()) value.set("why", report.why);
   return value;
 }
 
 // One node at a time, so that the others keep their full speed.
-Result<Exit> reclaim_space(Format format, const Target& target, const std::string& only) {
-  const Duration deadline = TRY(parse_duration(target.deadline));
-  const std::string endpoint = TRY(admin_endpoint(target));
+Result<Output> reclaim_space(const ReclaimOptions& options, const Console& console) {
+  const std::string& only = options.only;
+  const Duration deadline = TRY(options.target.time_limit());
+  const std::string endpoint = TRY(admin_endpoint(options.target));
   auto members = TRY(AdminClient(endpoint, deadline).catalog()).members;
   std::erase_if(members, [&](const auto& member) { return !only.empty() && to_string(member.first) != only; });
   if (members.empty())
-    return rift::fail(Code::invalid, "there is no member " + json_text(only) + "; name one such as n1");
-  Exit exit = Exit::done;
-  auto nodes = nlohmann::ordered_json::array();
+    return rift::fail(Code::invalid, "there is no member " + Json(only).dump() + "; name one such as n1");
+  Output output;
+  Json nodes;
   for (const auto& [node, member] : members) {
-    const ReclaimReport report = reclaim_on(node, AdminClient(member.client_address, deadline), format);
+    const ReclaimReport report = reclaim_on(node, AdminClient(member.client_address, deadline), console);
     if (report.outcome != Outcome::done)
-      exit = std::max(exit, report.outcome == Outcome::unknown ? Exit::unknown : Exit::not_done);
-    nodes.push_back(reclaimed_json(report));
-    if (format != Format::json) print_reclaimed(report);
+      output.exit = std::max(output.exit, report.outcome == Outcome::unknown ? Exit::unknown : Exit::not_done);
+    nodes.push(reclaimed_json(report));
+    console.print(Output().text(reclaimed_line(report)));
   }
-  if (format == Format::json) write_json({{"schema", "rift.reclaim/1"}, {"nodes", nodes}});
-  return exit;
+  return output.json({{"schema", "rift.reclaim/1"}, {"nodes", nodes}});
+}
+
+Output run_reclaim(const ReclaimOptions& options, const Console& console) {
+  const auto output = reclaim_space(options, console);
+  if (output) return *output;
+  const Error& error = output.error();
+  return refusal(error, error.code == Code::unreachable ? unreachable_hint(options.target, error) : "");
 }
 
 }  // namespace
 
-void add_reclaim(CLI::App& app, Context& context) {
-  auto target = std::make_shared<Target>();
-  auto only = std::make_shared<std::string>();
-  CLI::App* verb = app.add_subcommand("reclaim", "Free the disk space of deleted data now");
-  verb->footer(
-      "Nodes free most of that space by themselves within a minute. This command rewrites all data of\n"
-      "each node, one node at a time, while the nodes serve. After Ctrl-C, the current node still finishes.\n"
-      "The sizes leave out the store's reserved space and its folder `damaged`.\n"
-      "The watch history of cp keyspaces stays; `rift compact` discards it.\n"
-      "Example:  rift reclaim n2");
-  refuse_empty(verb->add_option("node", *only, "Only this member, such as n2; default: all"), "all members");
-  add_survey_target(*verb, *target);
-  target->deadline_option->description("Time limit for each response of a node");
-  add_format(*verb, context);
-  verb->callback([&context, target, only] {
-    const auto exit = reclaim_space(context.format, *target, *only);
-    const bool is_unreachable = !exit && exit.error().code == Code::unreachable;
-    context.exit =
-        exit ? *exit
-             : show_error(context.format, exit.error(), is_unreachable ? unreachable_hint(*target, exit.error()) : "");
-  });
+Command reclaim_command() {
+  Command command(
+      {.name = "reclaim",
+       .group = HelpGroup::run_a_cluster,
+       .position = 100,
+       .summary = "Free the disk space of deleted data now",
+       .details =
+           "Nodes free most of that space by themselves within a minute. This command rewrites all data of\n"
+           "each node, one node at a time, while the nodes serve. After Ctrl-C, the current node still finishes.\n"
+           "The sizes leave out the store's reserved space and its folder `damaged`.\n"
+           "The watch history of cp keyspaces stays; `rift compact` discards it.",
+       .example = "rift reclaim n2"});
+  auto& options = command.runs(run_reclaim);
+  command.add("node", options.only, "Only this member, such as n2; default: all")
+      .not_empty("all members")
+      .offers(Offer::nodes);
+  add_survey_target(command, options.target);
+  command.flag("--deadline").help = "Time limit for each response of a node";
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

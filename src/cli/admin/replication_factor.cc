@@ -3,9 +3,7 @@
 #include <charconv>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
 
-#include "base/assert.h"
 #include "base/limits.h"
 #include "topology/region_copies.h"
 
@@ -27,17 +25,13 @@ Result<void> read_factor(std::string_view text, ReplicationFactor into) {
 
 }  // namespace
 
-CLI::Option* add_replication_factor(CLI::App& command, ReplicationFactor into, const std::string& help) {
-  const auto refusal = [allows_zero = into.allows_zero](const std::string& text) {
-    std::uint32_t copies = 0;
-    topology::RegionCopies shares;
-    const auto read = read_factor(text, {copies, shares, allows_zero});
-    return read ? std::string() : text + ": " + read.error().detail;
+void add_replication_factor(Command& command, ReplicationFactor into, std::string_view help) {
+  const auto take = [into](const std::string& text) -> Result<void> {
+    const auto read = read_factor(text, into);
+    if (!read) return rift::fail(Code::invalid, text + ": " + read.error().detail);
+    return {};
   };
-  const auto take = [into](const std::string& text) { ASSERT(read_factor(text, into).has_value()); };
-  return command.add_option_function<std::string>("--copies,--replication-factor", take, help)
-      ->type_name("N|REGION=N,...")
-      ->check(CLI::Validator(refusal, ""));
+  command.add_read("--copies,--replication-factor", take, help).value_name = "N|REGION=N,...";
 }
 
 }  // namespace rift::cli

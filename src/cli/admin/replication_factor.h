@@ -1,9 +1,9 @@
 // The option --replication-factor: one number, or one for each region.
 #pragma once
 
-#include <string>
+#include <string_view>
 
-#include "cli/commands.h"
+#include "cli/command/command.h"
 #include "topology/catalog.h"
 
 namespace rift::cli {
@@ -14,6 +14,6 @@ struct ReplicationFactor {
   topology::RegionCopies& shares;
   bool allows_zero = false;
 };
-CLI::Option* add_replication_factor(CLI::App& command, ReplicationFactor into, const std::string& help);
+void add_replication_factor(Command& command, ReplicationFactor into, std::string_view help);
 
 }  // namespace rift::cli

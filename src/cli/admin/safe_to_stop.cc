@@ -1,19 +1,13 @@
 // `rift members safe-to-stop|caught-up`: the checks before and after the restart of a node. The
 // rule is in health/quorum.h.
-#include "cli/admin/safe_to_stop.h"
-
 #include <algorithm>
 #include <thread>
 
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
-
 #include "admin/moves.h"
 #include "base/node_list.h"
+#include "base/node_name.h"
 #include "base/units.h"
-#include "chaos/live/network.h"
 #include "cli/common/fresh_view.h"
-#include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/data/data_hints.h"
 #include "client/admin.h"
@@ -50,7 +44,7 @@ Result<NodeId> member_named(const std::string& name, const topology::Catalog& ma
   const auto stranger = rift::fail(
       Code::invalid, name + " is not a member of this cluster; a node that was removed may stop at any time");
   if (name.find(':') == std::string::npos) {
-    const NodeId node = TRY(chaos::live::parse_node(name));
+    const NodeId node = TRY(parse_node(name));
     return map.member(node) != nullptr ? Result<NodeId>(node) : stranger;
   }
   for (const auto& [node, member] : map.members) {
@@ -147,73 +141,76 @@ Result<RestartAnswer> check_until_passed(const RestartCheck& check) {
   }
 }
 
-void print_restart_answer(const RestartCheck& check, const RestartAnswer& answer) {
+Json obstacle_json(const health::Obstacle& it) {
+  return {{"partition", it.partition}, {"why", it.why}, {"lasting", it.is_lasting}};
+}
+
+Output restart_output(const RestartCheck& check, const RestartAnswer& answer) {
   const bool is_stop = check.kind == RestartCheck::Kind::safe_to_stop;
+  Output output(Json{{"schema", "rift.restart_check/1"},
+                     {"check", is_stop ? "safe-to-stop" : "caught-up"},
+                     {"node", answer.node.value()},
+                     {"passed", answer.obstacles.empty()},
+                     {"obstacles", Json::array_of(answer.obstacles, obstacle_json)},
+                     {"notes", answer.notes}});
   if (answer.obstacles.empty()) {
-    write_out("{} {}\n", to_string(answer.node),
-              is_stop ? "is safe to stop: its partitions keep a quorum of caught-up replicas" : "has caught up");
-    for (const std::string& note : answer.notes) write_out("  note  {}\n", note);
-    return;
+    output.line("{} {}", to_string(answer.node),
+                is_stop ? "is safe to stop: its partitions keep a quorum of caught-up replicas" : "has caught up");
+    for (const std::string& note : answer.notes) output.line("  note  {}", note);
+    return output;
   }
-  write_out("{} {}\n", to_string(answer.node), is_stop ? "is NOT safe to stop" : "has NOT caught up");
+  output.exit = Exit::not_done;
+  output.line("{} {}", to_string(answer.node), is_stop ? "is NOT safe to stop" : "has NOT caught up");
   const std::vector<std::string> reasons = reasons_of(answer.obstacles);
-  for (std::size_t i = 0; i < std::min(reasons.size(), reasons_shown_max); ++i) write_out("  why   {}\n", reasons[i]);
+  for (std::size_t i = 0; i < std::min(reasons.size(), reasons_shown_max); ++i) output.line("  why   {}", reasons[i]);
   if (reasons.size() > reasons_shown_max)
-    write_out("        -o json lists all {} partitions\n", answer.obstacles.size());
-  write_out("  try   {}\n", answer.is_lasting()
-                                ? "add replicas or lower the default level, or accept the outage with --except KEYSPACE"
-                            : check.waits ? "rift doctor"
-                                          : "repeat the command with --wait, or see rift doctor");
+    output.line("        -o json lists all {} partitions", answer.obstacles.size());
+  return output.line("  try   {}",
+                     answer.is_lasting()
+                         ? "add replicas or lower the default level, or accept the outage with --except KEYSPACE"
+                     : check.waits ? "rift doctor"
+                                   : "repeat the command with --wait, or see rift doctor");
 }
 
-void write_restart_answer(const RestartCheck& check, const RestartAnswer& answer) {
-  auto obstacles = nlohmann::ordered_json::array();
-  for (const health::Obstacle& it : answer.obstacles)
-    obstacles.push_back({{"partition", it.partition}, {"why", it.why}, {"lasting", it.is_lasting}});
-  write_json({{"schema", "rift.restart_check/1"},
-              {"check", check.kind == RestartCheck::Kind::safe_to_stop ? "safe-to-stop" : "caught-up"},
-              {"node", answer.node.value()},
-              {"passed", answer.obstacles.empty()},
-              {"obstacles", obstacles},
-              {"notes", answer.notes}});
-}
-
-Exit run_restart_check(const Context& context, const RestartCheck& check) {
+Output run_restart_check(const RestartCheck& check, const Console&) {
   const auto answer = check_until_passed(check);
-  if (!answer && answer.error().code == Code::invalid) {
-    show_error(context.format, answer.error(), "rift status" + check.target.flag() + " lists the nodes and keyspaces");
-    return Exit::usage;
-  }
-  if (!answer) return show_connect_error(context, check.target, answer.error());
-  (context.format == Format::json ? write_restart_answer : print_restart_answer)(check, *answer);
-  return answer->obstacles.empty() ? Exit::done : Exit::not_done;
+  if (answer) return restart_output(check, *answer);
+  if (answer.error().code != Code::invalid) return connect_refusal(check.target, answer.error());
+  return usage_error(answer.error(), "rift status" + check.target.flag() + " lists the nodes and keyspaces");
 }
 
-RestartCheck& add_restart_check(CLI::App& verb, RestartCheck::Kind kind, Context& context) {
-  const auto check = std::make_shared<RestartCheck>();
-  check->kind = kind;
-  verb.add_option("node", check->node, "Node, such as n3, or its client address")->required();
-  verb.add_flag("--wait", check->waits, "Repeat the check until it passes, and show the progress");
-  verb.add_option("--limit", check->limit, "Give up waiting after this time (default: never)")->needs("--wait");
-  add_survey_target(verb, check->target);
-  add_format(verb, context);
-  verb.callback([&context, check] { context.exit = run_restart_check(context, *check); });
-  return *check;
+RestartCheck& add_restart_check(Command& command, RestartCheck::Kind kind) {
+  auto& check = command.runs(run_restart_check);
+  check.kind = kind;
+  command.add("node", check.node, "Node, such as n3, or its client address").required().offers(Offer::nodes);
+  command.add("--wait", check.waits, "Repeat the check until it passes, and show the progress");
+  command.add("--limit", check.limit, "Give up waiting after this time (default: never)").needs("--wait");
+  add_survey_target(command, check.target);
+  command.add_format();
+  return check;
 }
 
 }  // namespace
 
-void add_restart_checks(CLI::App& members, Context& context) {
-  CLI::App* stop =
-      members.add_subcommand("safe-to-stop", "Check that every partition keeps its quorum if a node stops");
-  stop->footer("Example:  rift members safe-to-stop n3 --wait   (exits with 2 if it is not safe)");
-  RestartCheck& check = add_restart_check(*stop, RestartCheck::Kind::safe_to_stop, context);
-  stop->add_option("--except", check.except, "Keyspaces that may lose their quorum, separated by commas")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  CLI::App* caught_up = members.add_subcommand("caught-up", "Check that a node's own replicas have caught up");
-  caught_up->footer("Example:  rift members caught-up n3 --wait   (exits with 2 if they have not)");
-  add_restart_check(*caught_up, RestartCheck::Kind::caught_up, context);
+Command members_safe_to_stop_command() {
+  Command command({.name = "members safe-to-stop",
+                   .position = 20,
+                   .summary = "Check that every partition keeps its quorum if a node stops",
+                   .example = "rift members safe-to-stop n3 --wait   (exits with 2 if it is not safe)"});
+  auto& check = add_restart_check(command, RestartCheck::Kind::safe_to_stop);
+  command.add("--except", check.except, "Keyspaces that may lose their quorum, separated by commas")
+      .comma_separated()
+      .one_word();
+  return command;
+}
+
+Command members_caught_up_command() {
+  Command command({.name = "members caught-up",
+                   .position = 30,
+                   .summary = "Check that a node's own replicas have caught up",
+                   .example = "rift members caught-up n3 --wait   (exits with 2 if they have not)"});
+  add_restart_check(command, RestartCheck::Kind::caught_up);
+  return command;
 }
 
 }  // namespace rift::cli

@@ -13,8 +13,7 @@
 #include "base/durable_file.h"
 #include "base/private_folder.h"
 #include "base/steady.h"
-#include "cli/commands.h"
-#include "cli/common/wait_line.h"
+#include "cli/command/console.h"
 #include "cluster/descriptor.h"
 #include "cluster/process_control.h"
 
@@ -48,7 +47,7 @@ Result<void> systemctl(std::vector<std::string> words) {
 
 // Gives up early if `child` ends. With 0, there is none.
 Result<void> await_service(AdminClient& admin, pid_t child, const std::string& log) {
-  const WaitLine line(Format::text, "still waiting for the node to start");
+  const std::jthread line = Console(Format::text).show_while_waiting("still waiting for the node to start");
   const Time end = steady_now() + service_start_limit;
   while (!admin.wait_until_reachable(service_poll_period)) {
     if (steady_now() > end || (child != 0 && cluster::try_reap(child)))

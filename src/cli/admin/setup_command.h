@@ -2,19 +2,21 @@
 #pragma once
 
 #include <chrono>
-#include <memory>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "cli/admin/machine.h"
-#include "cli/commands.h"
+#include "cli/command/command.h"
 
 namespace rift::cli {
 
 inline constexpr std::chrono::days node_certificate_life{365};
 
+struct SetupOptions;
+using SetupStep = Result<Output> (*)(const SetupOptions&);
+
 struct SetupOptions {
+  SetupStep step = nullptr;
   Machine machine;
   std::string word;  // the node to invite, or the file of the token
   std::vector<std::string> hosts;
@@ -22,15 +24,9 @@ struct SetupOptions {
   bool accepts_loss = false;
 };
 
-struct SetupCommand {
-  std::string name;
-  std::string example;  // the arguments
-  std::string help;
-  Result<void> (*run)(const SetupOptions&) = nullptr;
-};
-
-// Adds the command with the flags that describe the machine.
-std::pair<CLI::App*, std::shared_ptr<SetupOptions>> add_setup_command(CLI::App& app, Context& context,
-                                                                      const SetupCommand& command);
+// Makes the command run `step`, and adds --etc.
+SetupOptions& add_setup(Command& command, SetupStep step);
+// Adds the flags that describe the node of this machine.
+void add_machine_flags(Command& command, Machine& machine);
 
 }  // namespace rift::cli

@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "backup/remote_nodes.h"
 #include "base/limits.h"
-#include "chaos/report/words.h"
+#include "base/printable.h"
+#include "base/units.h"
 #include "cli/common/json_parts.h"
+#include "cli/local/supervise.h"
 #include "health/wording.h"
 
 namespace rift::cli {
@@ -23,7 +24,7 @@ std::string text_of_torn(const backup::TornTransaction& txn) {
                         state == TornState::applied   ? "applied"
                         : state == TornState::unknown ? "unknown"
                                                       : "NOT applied",
-                        partition, chaos::report::printable(key, limits::key_bytes_max),
+                        partition, printable(key, limits::key_bytes_max),
                         key.size() < backup::torn_key_bytes_max ? "" : " (its start)");
   }
   if (txn.unnamed > 0)
@@ -31,20 +32,51 @@ std::string text_of_torn(const backup::TornTransaction& txn) {
   return text;
 }
 
-nlohmann::ordered_json json_of_torn(const backup::TornTransaction& txn) {
-  nlohmann::ordered_json value = {{"id", to_string(txn.id)}};
+Json json_of_torn(const backup::TornTransaction& txn) {
+  Json writes;
   for (const auto& [partition, key, state] : txn.writes) {
-    nlohmann::ordered_json write = {{"partition", partition}, {"applied", nullptr}};
-    if (state != TornState::unknown) write["applied"] = state == TornState::applied;
+    Json write = {{"partition", partition}, {"applied", nullptr}};
+    if (state != TornState::unknown) write.set("applied", state == TornState::applied);
     put_bytes(write, "key", key);
-    value["writes"].push_back(std::move(write));
+    writes.push(write);
   }
-  if (txn.unnamed > 0) value["unnamed"] = txn.unnamed;
+  Json value = {{"id", to_string(txn.id)}};
+  if (!txn.writes.empty()) value.set("writes", writes);
+  if (txn.unnamed > 0) value.set("unnamed", txn.unnamed);
   return value;
+}
+
+Json json_of_torn_report(const backup::TornReport& report) {
+  Json unchecked = Json::array();
+  for (const auto& [partition, why] : report.unchecked) unchecked.push({{"partition", partition}, {"why", why}});
+  return {{"keyspace", report.keyspace},
+          {"whole", json_number(report.whole)},
+          {"torn", Json::array_of(report.torn, json_of_torn)},
+          {"unchecked", unchecked},
+          {"truncated", report.truncated}};
 }
 
 bool has_torn(const backup::TornReport& report) { return !report.torn.empty(); }
 bool has_unchecked(const backup::TornReport& report) { return !report.unchecked.empty(); }
+
+Output list_torn(const MembersTarget& options, const Console&) {
+  const auto members = members_of(options);
+  const Result<admin::Survey> survey = members ? members->survey() : Failed(members.error());
+  if (!survey) return refusal(survey.error(), unreachable_hint(options.target, survey.error()));
+  std::vector<std::string> names = keyspaces_with_transactions(*survey);
+  // Only a leader's report proves that a partition has met none.
+  for (const admin::Group& group : survey->groups) {
+    if (group.mode == Mode::cp && group.leader == NodeId() &&
+        survey->catalog.find(group.keyspace)->partitions.size() > 1)
+      names.push_back(group.keyspace);
+  }
+  const auto reports = check_transactions(options, survey->catalog, names);
+  Output output(Json{{"schema", "rift.members_torn/1"}, {"transactions", torn_json(reports)}});
+  if (reports.empty()) return output.line("no keyspace has transactions across partitions");
+  if (std::ranges::any_of(reports, has_unchecked)) output.exit = Exit::unknown;
+  if (std::ranges::any_of(reports, has_torn)) output.exit = Exit::violation;
+  return output.text(torn_text(reports, options.target));
+}
 
 }  // namespace
 
@@ -58,11 +90,13 @@ std::vector<std::string> keyspaces_with_transactions(const admin::Survey& survey
   return names;
 }
 
-std::vector<backup::TornReport> check_transactions(const Target& target, const topology::Catalog& catalog,
-                                                   const std::vector<std::string>& keyspaces, Duration limit) {
+std::vector<backup::TornReport> check_transactions(const MembersTarget& options, const topology::Catalog& catalog,
+                                                   const std::vector<std::string>& keyspaces) {
   std::vector<backup::TornReport> reports;
   if (keyspaces.empty()) return reports;
-  const auto client = connect(target);
+  // members_of() has checked the text.
+  const Duration limit = parse_duration(options.limit).value_or(Duration());
+  const auto client = connect(options.target);
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     if (std::ranges::count(keyspaces, name) == 0) continue;
     if (client) {
@@ -98,39 +132,17 @@ std::string torn_text(const std::vector<backup::TornReport>& reports, const Targ
   return text;
 }
 
-nlohmann::ordered_json torn_json(const std::vector<backup::TornReport>& reports) {
-  const auto none = nlohmann::ordered_json::array();
-  auto all = none;
-  for (const backup::TornReport& report : reports) {
-    nlohmann::ordered_json value = {{"keyspace", report.keyspace},
-                                    {"whole", json_number(report.whole)},
-                                    {"torn", none},
-                                    {"unchecked", none},
-                                    {"truncated", report.truncated}};
-    for (const backup::TornTransaction& txn : report.torn) value["torn"].push_back(json_of_torn(txn));
-    for (const auto& [partition, why] : report.unchecked)
-      value["unchecked"].push_back({{"partition", partition}, {"why", why}});
-    all.push_back(std::move(value));
-  }
-  return all;
-}
+Json torn_json(const std::vector<backup::TornReport>& reports) { return Json::array_of(reports, json_of_torn_report); }
 
-Exit show_torn(const Context& context, const Target& target, const admin::Survey& survey, Duration limit) {
-  std::vector<std::string> names = keyspaces_with_transactions(survey);
-  // Only a leader's report proves that a partition has met none.
-  for (const admin::Group& group : survey.groups) {
-    if (group.mode == Mode::cp && group.leader == NodeId() &&
-        survey.catalog.find(group.keyspace)->partitions.size() > 1)
-      names.push_back(group.keyspace);
-  }
-  const auto reports = check_transactions(target, survey.catalog, names, limit);
-  if (context.format == Format::json) {
-    write_json({{"schema", "rift.members_torn/1"}, {"transactions", torn_json(reports)}});
-  } else {
-    write_out("{}", reports.empty() ? "no keyspace has transactions across partitions\n" : torn_text(reports, target));
-  }
-  if (std::ranges::any_of(reports, has_torn)) return Exit::violation;
-  return std::ranges::any_of(reports, has_unchecked) ? Exit::unknown : Exit::done;
+Command members_torn_command() {
+  Command command({.name = "members torn",
+                   .position = 110,
+                   .summary = "List the transactions across partitions that a quorum recovery has torn",
+                   .example = "rift members torn"});
+  auto& options = command.runs(list_torn);
+  add_members_target(command, options);
+  command.add("--limit", options.limit, "How long to wait for quorums and open transactions").shows_default();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -1,22 +1,20 @@
-// `rift bench`: the flags of the load generator and the failure benchmarks, which src/bench runs.
-#include <fmt/core.h>
-#include <CLI/CLI.hpp>
+// `rift bench`: the flags and the report of the load generator, which src/bench runs.
+#include <cstdlib>
+#include <limits>
 
+#include <fmt/core.h>
+
+#include "base/units.h"
 #include "bench/bench.h"
-#include "bench/failure.h"
-#include "cli/bench/bench_report.h"
-#include "cli/chaos/experiment_run.h"
-#include "cli/commands.h"
-#include "cli/common/empty_word.h"
+#include "cli/bench/sorted_json.h"
+#include "cli/common/flags.h"
 #include "cli/common/progress.h"
 #include "cli/common/target.h"
-#include "cli/local/scratch.h"
-#include "cli/local/supervise.h"
 
 namespace rift::cli {
 namespace {
 
-struct Flags {
+struct LoadFlags {
   Target target;
   bench::BenchOptions bench;
   std::string system = "rift";
@@ -28,7 +26,7 @@ struct Flags {
   std::string warmup = "1s";
 };
 
-Result<bench::BenchOptions> options_of(const Flags& flags) {
+Result<bench::BenchOptions> load_options_of(const LoadFlags& flags) {
   bench::BenchOptions options = flags.bench;
   options.endpoints = TRY(endpoints_of(flags.target));
   for (const auto target : {bench::BenchTarget::etcd, bench::BenchTarget::empty}) {
@@ -45,190 +43,136 @@ Result<bench::BenchOptions> options_of(const Flags& flags) {
   return options;
 }
 
-Exit run_load(const Context& context, const Flags& flags) {
-  const auto options = options_of(flags);
-  if (!options) {
-    show_error(context.format, options.error());
-    return options.error().code == Code::unreachable ? Exit::unreachable : Exit::usage;
-  }
+double microseconds(Duration d) { return static_cast<double>(d.count()) / 1e3; }
+double load_rate(const bench::LoadResult& load) {
+  return load.measured > Duration::zero() ? static_cast<double>(load.done) / to_seconds(load.measured) : 0;
+}
+
+Json load_json(const bench::BenchOptions& options, const bench::BenchResult& run) {
+  const bench::LoadResult& load = run.load;
+  const Json errors = {{"first", load.first_error},
+                       {"not_done", std::to_string(load.not_done)},
+                       {"unknown", std::to_string(load.unknown)}};
+  SortedMembers members = {
+      {"schema", "rift.bench/1"},
+      {"target", to_string(options.target)},
+      {"verb", options.verb == Verb::get ? "get" : "put"},
+      {"mode", to_string(options.mode)},
+      {"level", to_string(options.level)},
+      {"shape", options.shape == bench::BenchShape::pipe ? "pipe" : "unary"},
+      {"clients", std::to_string(options.clients)},
+      {"in_flight", std::to_string(options.in_flight)},
+      {"value_size", std::to_string(options.value_size)},
+      {"keys", std::to_string(options.keys)},
+      {"duration_s", to_seconds(load.measured)},
+      {"operations", std::to_string(load.done)},
+      {"ops_per_s", load_rate(load)},
+      {"p50_us", microseconds(load.latency.quantile(0.5))},
+      {"p99_us", microseconds(load.latency.quantile(0.99))},
+      {"max_us", microseconds(load.latency.max())},
+      {"errors", errors},
+      {"elections", std::to_string(run.elections)},
+      {"client_cpu_us", microseconds(run.client_cpu)},
+      {"counters_per_operation", sorted_json({run.per_operation.begin(), run.per_operation.end()})}};
+  if (!options.server_pids.empty()) members["servers_cpu_us"] = microseconds(run.servers_cpu);
+  return sorted_json(members);
+}
+
+Output load_output(const bench::BenchOptions& options, const bench::BenchResult& run) {
+  const bench::LoadResult& load = run.load;
+  Output output(load_json(options, run));
+  output.exit = load.done > 0 ? Exit::done : Exit::not_done;
+  output.line("{} {} {} {}   {} in flight, {} clients, {}-byte values, {:.1f} s", to_string(options.target),
+              options.target == bench::BenchTarget::etcd ? "raft" : to_string(options.mode),
+              options.verb == Verb::get ? "get" : "put", options.shape == bench::BenchShape::pipe ? "pipe" : "unary",
+              options.in_flight, options.clients, options.value_size, to_seconds(load.measured));
+  output.line("  {:.0f} ops/s   p50 {:.0f} us   p99 {:.0f} us   max {:.0f} us", load_rate(load),
+              microseconds(load.latency.quantile(0.5)), microseconds(load.latency.quantile(0.99)),
+              microseconds(load.latency.max()));
+  output.line("  {} done, {} not done, {} unknown, {} elections", load.done, load.not_done, load.unknown,
+              run.elections);
+  output.line(
+      "  CPU per operation: {:.1f} us in this client{}", microseconds(run.client_cpu),
+      options.server_pids.empty() ? "" : fmt::format(", {:.1f} us in the servers", microseconds(run.servers_cpu)));
+  if (!load.first_error.empty()) output.line("  first error: {}", load.first_error);
+  for (const auto& [name, share] : run.per_operation) output.line("  {:<24} {:.3f} per operation", name, share);
+  return output;
+}
+
+Output run_load(const LoadFlags& flags, const Console& console) {
+  const auto options = load_options_of(flags);
+  if (!options && options.error().code == Code::unreachable) return refusal(options.error());
+  if (!options) return usage_error(options.error());
   const auto result = run_bench(*options, [&](std::function<std::string()> line) {
-    return std::make_shared<Progress>(context.format, std::move(line));
+    return std::make_shared<Progress>(console, std::move(line));
   });
-  if (!result) return show_error(context.format, result.error(), "rift status");
-  show_bench(context.format, *options, *result);
-  return result->load.done > 0 ? Exit::done : Exit::not_done;
+  if (!result) return refusal(result.error(), "rift status");
+  return load_output(*options, *result);
 }
 
-struct FailureFlags {
-  bench::FailureOptions options;
-  std::string time{};  // of --phase or --cut
-  bool prints_experiment = false;
-};
-
-Exit run_failure(Format format, const bench::FailureOptions& options) {
-  StopSignal::block();  // end in order, so that no node and no folder stays behind
-  Stop stop;
-  const auto scratch = Scratch::make("bench");
-  if (!scratch) return show_error(format, scratch.error());
-  const auto tell_progress = [format](const std::string& line) {
-    if (shows_progress(format)) tell("{}\n", line);
-  };
-  const auto report = bench::run_failure_bench(
-      options, {.folder = scratch->path(), .is_stopped = [&stop] { return stop.is_asked(); }, .tell = tell_progress});
-  if (stop.is_asked()) {
-    scratch->remove();
-    StopSignal::die_of(stop.number());
-  }
-  const Exit exit = report ? show_failure_bench(format, options, *report) : show_error(format, report.error());
-  if (scratch->remains_unless_empty()) tell("the node logs are kept in {}\n", scratch->path());
-  return exit;
+Result<void> is_process_id(const std::string& text) {
+  char* end = nullptr;
+  if (std::strtod(text.c_str(), &end) > 0 && *end == '\0') return {};
+  return rift::fail(Code::invalid,
+                    fmt::format("Value {} not in range {:f} to {:f}", text, 0.0, std::numeric_limits<double>::max()));
 }
 
-Exit start_failure(Format format, FailureFlags flags) {
-  const bench::Failure kind = flags.options.kind;
-  if (kind == bench::Failure::split || kind == bench::Failure::heal) {
-    const auto time = kind == bench::Failure::split ? parse_lifetime(flags.time) : parse_duration(flags.time);
-    if (!time) return show_error(format, time.error());
-    flags.options.cut = *time;
-  }
-  if (!flags.prints_experiment) return run_failure(format, flags.options);
-  write_out("{}", bench::experiment_file(flags.options));
-  return Exit::done;
+void add_load_shape(Command& command, LoadFlags& flags) {
+  command.add("--target", flags.system, "Server to measure: rift, etcd, or empty (a gRPC server that does no work)")
+      .one_of({"rift", "etcd", "empty"})
+      .shows_default();
+  command
+      .add("--shape", flags.shape,
+           "unary (one gRPC call per request) or pipe (batches on a stream, as the SDK sends them)")
+      .one_of({"unary", "pipe"})
+      .shows_default();
+  command.add("--verb", flags.verb, "put or get").one_of({"put", "get"}).shows_default();
+  command.add("--mode", flags.mode, "cp or ap").one_of({"cp", "ap"}).shows_default().offers(Offer::modes);
+  command.add("--ks", flags.bench.keyspace, "Keyspace; created if it does not exist")
+      .shows_default()
+      .offers(Offer::keyspaces);
+  as_level(
+      command.add("-c,--level", flags.level,
+                  "Consistency level: one, majority, all, local_majority or each_majority (default: the keyspace's)"))
+      .one_of({"one", "majority", "all", "local_majority", "each_majority"});
 }
 
-// A subcommand with the flags that all failure benchmarks have.
-class FailureCommand {
- public:
-  FailureCommand(CLI::App& bench, Context& context, const char* name, const char* about, FailureFlags defaults)
-      : flags(std::make_shared<FailureFlags>(std::move(defaults))), verb(bench.add_subcommand(name, about)) {
-    verb->footer(fmt::format("Example:  rift bench {} --rounds 1", name));
-    add_number("--rounds", flags->options.rounds, "Runs of the experiment, each on a new cluster", CLI::Range(1, 1000));
-    verb->add_flag("--keep", flags->options.keep, "Keep the directory with the node logs");
-    verb->add_flag("--print-experiment", flags->prints_experiment,
-                   "Print one round as a file for `rift chaos run`, and run nothing");
-    add_format(*verb, context);
-    verb->callback([&context, chosen = flags] { context.exit = start_failure(context.format, *chosen); });
-  }
-
-  void add_number(const char* name, std::uint32_t& number, const char* about, const CLI::Range& range) const {
-    verb->add_option(name, number, about)->check(range)->capture_default_str();
-  }
-  void add_value_size() const {
-    add_number("--value-size", flags->options.value_size, "Value size in bytes", CLI::Range(0, 100'000));
-  }
-  void add_p95_max(const char* figure) const {
-    const auto limit = [options = &flags->options](const std::uint32_t& ms) {
-      options->p95_max = std::chrono::milliseconds(ms);
-    };
-    verb->add_option_function<std::uint32_t>(
-            "--p95-max", limit,
-            fmt::format("Exit with code 1 if the p95 {} exceeds this many milliseconds (default: no limit)", figure))
-        ->check(CLI::Range(1, 600'000));
-  }
-
-  const std::shared_ptr<FailureFlags> flags;
-  CLI::App* const verb;
-};
-
-void add_cp_failure(CLI::App& bench, Context& context, const char* name, const char* about,
-                    const bench::FailureOptions& defaults) {
-  const FailureCommand command(bench, context, name, about, {.options = defaults});
-  bench::FailureOptions& options = command.flags->options;
-  command.add_number("--nodes", options.nodes, "Number of nodes; all are voters", CLI::Range(3, 9));
-  command.add_number("--rate", options.rate, "Puts per second; gets are sent at half this rate",
-                     CLI::Range(1, 100'000));
-  command.add_value_size();
-  if (options.kind != bench::Failure::catch_up) return command.add_p95_max("outage");
-  command.verb->add_option("--writes", options.writes, "Number of writes while the follower is down")
-      ->capture_default_str();
-}
-
-void add_split(CLI::App& bench, Context& context) {
-  const FailureCommand command(bench, context, "split",
-                               "Measure ap availability with every node isolated, on a temporary cluster",
-                               {.options = {.kind = bench::Failure::split, .rounds = 5}, .time = "10s"});
-  bench::FailureOptions& options = command.flags->options;
-  command.add_number("--nodes", options.nodes, "Number of nodes; each replicates all keys", CLI::Range(2, 9));
-  command.add_number("--rate", options.rate,
-                     "Total puts per second, at consistency level ONE; gets are sent at half this rate",
-                     CLI::Range(10, 100'000));
-  command.verb
-      ->add_option("--phase", command.flags->time,
-                   "How long to measure in each phase: first with the nodes connected, then isolated")
-      ->capture_default_str();
-  command.verb->footer(
-      "Example:  rift bench split --rounds 1\nThe exit code is 4 if an isolated node completes less than 99 % of its "
-      "requests.");
-}
-
-void add_heal(CLI::App& bench, Context& context) {
-  const FailureCommand command(bench, context, "heal",
-                               "Measure ap convergence after a network partition, on a temporary cluster",
-                               {.options = {.kind = bench::Failure::heal, .rounds = 1}, .time = "60s"});
-  command.add_number("--keys", command.flags->options.writes,
-                     "Number of keys to write during the network partition; each has replicas on both sides",
-                     CLI::Range(1, 10'000'000));
-  command.verb->add_option("--cut", command.flags->time, "Minimum duration of the network partition")
-      ->capture_default_str();
-  command.add_value_size();
-  command.add_p95_max("convergence time");
-  command.verb->footer("Example:  rift bench heal --keys 1000 --cut 5s");
+void add_load_size(Command& command, LoadFlags& flags) {
+  command.add("--clients", flags.bench.clients, "Connections").shows_default();
+  command.add("--in-flight", flags.bench.in_flight, "Operations in flight, over all connections").shows_default();
+  command.add("--value-size", flags.bench.value_size, "Value size in bytes").shows_default();
+  command.add("--keys", flags.bench.keys, "Number of distinct keys").shows_default();
+  command.add("--no-preload", flags.bench.has_keys, "For gets: do not write the keys first; an earlier run has");
+  command.add("--duration", flags.duration, "Duration of the measurement").shows_default();
+  command.add("--warmup", flags.warmup, "Warm-up time before the measurement").shows_default();
 }
 
 }  // namespace
 
-void add_bench(CLI::App& app, Context& context) {
-  auto flags = std::make_shared<Flags>();
-  bench::BenchOptions& bench_options = flags->bench;
-  CLI::App* verb = app.add_subcommand("bench", "Measure throughput and latency");
-  CLI::Option* endpoints = verb->add_option("--endpoints", flags->target.endpoints,
-                                            "All nodes, host:port (default: those of the local cluster)")
-                               ->delimiter(',')
-                               ->envname("RIFT_ENDPOINTS");
-  refuse_empty(endpoints, "the local cluster");
-  add_cluster_choice(*verb, flags->target.cluster);
-  add_client_region(*verb, flags->target);
-  verb->add_option("--target", flags->system,
-                   "Server to measure: rift, etcd, or empty (a gRPC server that does no work)")
-      ->check(CLI::IsMember({"rift", "etcd", "empty"}))
-      ->capture_default_str();
-  verb->add_option("--shape", flags->shape,
-                   "unary (one gRPC call per request) or pipe (batches on a stream, as the SDK sends them)")
-      ->check(CLI::IsMember({"unary", "pipe"}))
-      ->capture_default_str();
-  verb->add_option("--verb", flags->verb, "put or get")->check(CLI::IsMember({"put", "get"}))->capture_default_str();
-  verb->add_option("--mode", flags->mode, "cp or ap")->check(CLI::IsMember({"cp", "ap"}))->capture_default_str();
-  verb->add_option("--ks", bench_options.keyspace, "Keyspace; created if it does not exist")->capture_default_str();
-  verb->add_option("-c,--level", flags->level,
-                   "Consistency level: one, majority, all, local_majority or each_majority (default: the keyspace's)")
-      ->check(CLI::IsMember({"one", "majority", "all", "local_majority", "each_majority"}));
-  verb->add_option("--clients", bench_options.clients, "Connections")->capture_default_str();
-  verb->add_option("--in-flight", bench_options.in_flight, "Operations in flight, over all connections")
-      ->capture_default_str();
-  verb->add_option("--value-size", bench_options.value_size, "Value size in bytes")->capture_default_str();
-  verb->add_option("--keys", bench_options.keys, "Number of distinct keys")->capture_default_str();
-  verb->add_flag("--no-preload", bench_options.has_keys, "For gets: do not write the keys first; an earlier run has");
-  verb->add_option("--duration", flags->duration, "Duration of the measurement")->capture_default_str();
-  verb->add_option("--warmup", flags->warmup, "Warm-up time before the measurement")->capture_default_str();
-  verb->add_option("--pids", bench_options.server_pids,
-                   "Process ids of servers on this machine, to report their CPU time per operation")
-      ->delimiter(',')
-      ->check(CLI::PositiveNumber);
-  verb->footer("Example:  rift bench --shape pipe --mode cp --in-flight 256 --duration 10s");
-  add_format(*verb, context);
-  CLI::App* chosen = verb;
-  // The parser also calls this if the user has chosen one of the failure benchmarks.
-  verb->callback([&context, flags, chosen] {
-    if (chosen->get_subcommands().empty()) context.exit = run_load(context, *flags);
-  });
-  add_cp_failure(*verb, context, "failover", "Measure failover after killing the leader, on a temporary cluster",
-                 {.kind = bench::Failure::failover});
-  add_cp_failure(*verb, context, "rolling", "Measure write pauses during a rolling restart, on a temporary cluster",
-                 {.kind = bench::Failure::rolling});
-  add_cp_failure(*verb, context, "catch-up", "Measure how fast a restarted follower catches up, on a temporary cluster",
-                 {.kind = bench::Failure::catch_up, .rounds = 5});
-  add_split(*verb, context);
-  add_heal(*verb, context);
+Command bench_command() {
+  Command command({.name = "bench",
+                   .group = HelpGroup::break_and_check,
+                   .position = 50,
+                   .summary = "Measure throughput and latency",
+                   .example = "rift bench --shape pipe --mode cp --in-flight 256 --duration 10s"});
+  auto& flags = command.runs(run_load);
+  command.add("--endpoints", flags.target.endpoints, "All nodes, host:port (default: those of the local cluster)")
+      .comma_separated()
+      .from_variable("RIFT_ENDPOINTS")
+      .not_empty("the local cluster");
+  use_credentials_for(command, flags.target);
+  add_cluster_choice(command, flags.target.cluster);
+  add_client_region(command, flags.target);
+  add_load_shape(command, flags);
+  add_load_size(command, flags);
+  command
+      .add("--pids", flags.bench.server_pids,
+           "Process ids of servers on this machine, to report their CPU time per operation")
+      .comma_separated()
+      .checked_by(is_process_id)
+      .value_name = "INT:POSITIVE";
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "base/assert.h"
+#include "cli/command/console.h"
 #include "cli/local/supervise.h"
 #include "cli/lock/job.h"
 
@@ -132,14 +133,14 @@ bool Shim::start_forwarding(Duration limit) const {
 Exit run_behind_shim(const std::function<Exit(const Shim&)>& work) {
   int line[2];
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, line) != 0)
-    return show_error(Format::text, {Code::io, std::strerror(errno)});
+    return Console(Format::text).print(refusal({Code::io, std::strerror(errno)}));
   ::signal(SIGCHLD, SIG_DFL);  // if ignored, the exit status of a child would be lost
   mask(SIG_BLOCK, SIGCHLD);
   cluster::set_adopts_orphans(true);
   const Shim shim{.pid = ::getpid(), .group = ::getpgrp(), .line = line[1]};
   const std::vector<pid_t> others = cluster::child_ids(is_in_session);
   const auto worker = cluster::fork_process();
-  if (!worker) return show_error(Format::text, worker.error());
+  if (!worker) return Console(Format::text).print(refusal(worker.error()));
   ::close(line[*worker == 0 ? 0 : 1]);
   if (*worker != 0) return run_shim(*worker, line[0], others);
   block_job_signals();

@@ -10,7 +10,8 @@
 #include <chrono>
 #include <functional>
 
-#include "cli/common/output.h"
+#include "base/time.h"
+#include "cli/command/output.h"
 
 namespace rift::cli {
 

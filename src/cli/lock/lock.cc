@@ -11,12 +11,9 @@
 #include <thread>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
 
-#include "cli/commands.h"
-#include "cli/common/progress.h"
-#include "cli/common/target.h"
-#include "cli/common/wait_line.h"
+#include "base/units.h"
+#include "cli/data/data_command.h"
 #include "cli/data/data_hints.h"
 #include "cli/lock/job.h"
 #include "cli/lock/job_shim.h"
@@ -51,33 +48,28 @@ std::string default_holder() {
   return fmt::format("{}:{}:{:08x}", host, ::getpid(), std::random_device{}());
 }
 
-Exit refuse_usage(const Context& context, const Error& error) {
-  show_error(context.format, error);
-  return Exit::usage;
-}
-
-Exit show(const Context& context, std::string_view verb, const LockFlags& options, const Answer& answer,
-          std::chrono::steady_clock::time_point start) {
-  Answer shown = answer;
-  shown.hint = hint_for(options.target, {options.keyspace, options.key}, answer);
-  return show_response({.format = context.format, .verb = verb, .took = std::chrono::steady_clock::now() - start},
-                       options.key, shown);
+Output lock_output(const LockFlags& options, const Console& console, Show show, Answer answer) {
+  show.key = options.key;
+  // When `rift lock` has taken the lock, `value` names the holder, but `found` is false.
+  if (show.name == "lock" && !answer.value.empty()) show.value = ValueShown::always;
+  answer.hint = hint_for(options.target, {options.keyspace, options.key}, answer);
+  return reply_output(console, show, answer);
 }
 
 // Says on a terminal, once and after two seconds, that another holder has the lock.
 class WaitNote {
  public:
-  WaitNote(const Context& context, const LockFlags& options) : format_(context.format), key_(options.key) {}
+  WaitNote(const Console& console, const LockFlags& options) : console_(console), key_(options.key) {}
 
   // Call this repeatedly while another holder has the lock.
   void print_if_due() {
-    if (is_printed_ || std::chrono::steady_clock::now() < due_ || !shows_progress(format_)) return;
+    if (is_printed_ || std::chrono::steady_clock::now() < due_ || !console_.shows_progress()) return;
     is_printed_ = true;
     say(stderr, fmt::format("waiting for {}, which is locked by another holder\n", key_));
   }
 
  private:
-  const Format format_;
+  const Console console_;
   const std::string& key_;
   const std::chrono::steady_clock::time_point due_ = std::chrono::steady_clock::now() + std::chrono::seconds(2);
   bool is_printed_ = false;
@@ -106,8 +98,7 @@ Exit watch_over(Job& job, const HeldLock& lock, Duration notice) {
 }
 
 // Runs the command while the lock is held. `notice` is a third of the lease.
-Exit run_under(const Context& context, const LockFlags& options, const HeldLock& lock, const Shim& shim,
-               Duration notice) {
+Output run_under(const LockFlags& options, const HeldLock& lock, const Shim& shim, Duration notice) {
   if (!shim.start_forwarding(3 * notice)) {
     if (!shim.is_gone())
       tell(
@@ -119,14 +110,15 @@ Exit run_under(const Context& context, const LockFlags& options, const HeldLock&
   auto job = Job::start({.command = options.command,
                          .variable = fmt::format("RIFT_FENCE={}", lock.fence().value()),
                          .front = shim.group});
-  return job ? watch_over(*job, lock, notice) : refuse_usage(context, job.error());
+  if (!job) return usage_error(job.error());
+  return watch_over(*job, lock, notice);
 }
 
 // Runs in the worker: takes the lock, runs the command, and releases the lock.
-Exit take_and_run(const Context& context, const LockFlags& options, const LockTimes& times, const Shim& shim) {
-  const auto start = std::chrono::steady_clock::now();
+Output take_and_run(const LockFlags& options, const Console& console, const LockTimes& times, const Shim& shim) {
+  const Stopwatch stopwatch;
   const auto client = connect(options.target);
-  if (!client) return shim.is_gone() ? Exit::not_done : show_connect_error(context, options.target, client.error());
+  if (!client) return shim.is_gone() ? Exit::not_done : connect_refusal(options.target, client.error());
   std::promise<void> job_ended;
   const auto on_lost = [ended = job_ended.get_future().share()](const Response& response) {
     cluster::send_signal(::getpid(), SIGCHLD);  // wakes watch_over() first: tell() may block
@@ -134,7 +126,7 @@ Exit take_and_run(const Context& context, const LockFlags& options, const LockTi
     ended.wait();  // the lock is released only after the job has ended
   };
   const Duration notice = times.lease / 3;
-  WaitNote note(context, options);
+  WaitNote note(console, options);
   const auto is_given_up = [&] {
     shim.stop_on_ctrl_z();
     if (!shim.is_gone()) note.print_if_due();
@@ -147,10 +139,11 @@ Exit take_and_run(const Context& context, const LockFlags& options, const LockTi
                                .on_lost = on_lost,
                                .notice = notice,
                                .is_given_up = is_given_up});
-  if (!taken.lock) return shim.is_gone() ? Exit::not_done : show(context, "lock", options, taken.answer, start);
-  const Exit exit = run_under(context, options, *taken.lock, shim, notice);
+  if (!taken.lock && shim.is_gone()) return Exit::not_done;
+  if (!taken.lock) return lock_output(options, console, {.name = "lock", .took = stopwatch.elapsed()}, taken.answer);
+  const Exit exit = console.print(run_under(options, *taken.lock, shim, notice));
   job_ended.set_value();
-  wait_for(context.format, options.keyspace, [&] { return taken.lock->release(); });
+  console.wait_for(options.keyspace, [&] { return taken.lock->release(); });
   return exit;
 }
 
@@ -168,76 +161,87 @@ Answer wait_for_lock(Client& client, const caller::Operation& operation, std::ch
 
 // Takes the lock without a command. The user needs the printed holder to keep the lock or to
 // release it.
-Exit take_for_lease(const Context& context, const LockFlags& options, const LockTimes& times) {
+Output take_for_lease(const LockFlags& options, const Console& console, const LockTimes& times) {
   const auto start = std::chrono::steady_clock::now();
   const auto client = connect(options.target);
-  if (!client) return show_connect_error(context, options.target, client.error());
+  if (!client) return connect_refusal(options.target, client.error());
   caller::Operation operation{
       .keyspace = options.keyspace, .verb = Verb::lock, .key = Bytes(options.key), .value = Bytes(options.holder)};
   operation.operands.emplace().ttl = times.lease;
-  Answer answer = wait_for_lock(**client, operation, start + times.wait, WaitNote(context, options));
+  Answer answer = wait_for_lock(**client, operation, start + times.wait, WaitNote(console, options));
   if (answer.is_done()) answer.value = Bytes(options.holder);
-  const Exit exit = show(context, "lock", options, answer, start);
-  if (answer.is_done() && context.format == Format::text) {
-    write_out("  holder  {}\n  fence   {}\n  release rift unlock --ks {} {} --holder {}{}\n", options.holder,
-              answer.version.create_revision.value(), shell_word(options.keyspace), shell_word(options.key),
-              shell_word(options.holder), options.target.flag());
-  }
-  return exit;
+  const Duration took = std::chrono::steady_clock::now() - start;
+  Output output = lock_output(options, console, {.name = "lock", .took = took}, answer);
+  if (!answer.is_done()) return output;
+  output.line("  holder  {}", options.holder);
+  output.line("  fence   {}", answer.version.create_revision.value());
+  return output.line("  release rift unlock --ks {} {} --holder {}{}", shell_word(options.keyspace),
+                     shell_word(options.key), shell_word(options.holder), options.target.flag());
 }
 
-Exit lock(const Context& context, LockFlags& options) {
-  const auto lease = parse_duration(options.lease);
-  const auto wait = parse_duration(options.wait);
-  if (!lease || !wait) return refuse_usage(context, lease ? wait.error() : lease.error());
+Output run_lock(const LockFlags& given, const Console& console) {
+  const auto lease = parse_duration(given.lease);
+  const auto wait = parse_duration(given.wait);
+  if (!lease || !wait) return usage_error(lease ? wait.error() : lease.error());
+  LockFlags options = given;
   if (options.holder.empty()) options.holder = default_holder();
   const LockTimes times{.lease = *lease, .wait = *wait};
-  if (options.command.empty()) return take_for_lease(context, options, times);
-  return run_behind_shim([&](const Shim& shim) { return take_and_run(context, options, times, shim); });
+  if (options.command.empty()) return take_for_lease(options, console, times);
+  return run_behind_shim([&](const Shim& shim) { return console.print(take_and_run(options, console, times, shim)); });
 }
 
-Exit unlock(const Context& context, const LockFlags& options) {
-  const auto start = std::chrono::steady_clock::now();
+Output run_unlock(const LockFlags& options, const Console& console) {
+  const Stopwatch stopwatch;
   const auto client = connect(options.target);
-  if (!client) return show_connect_error(context, options.target, client.error());
-  const caller::Operation operation{
-      .keyspace = options.keyspace, .verb = Verb::unlock, .key = Bytes(options.key), .value = Bytes(options.holder)};
-  return show(context, "unlock", options, (*client)->execute(operation), start);
+  if (!client) return connect_refusal(options.target, client.error());
+  const Answer answer = (*client)->execute(
+      {.keyspace = options.keyspace, .verb = Verb::unlock, .key = Bytes(options.key), .value = Bytes(options.holder)});
+  return lock_output(options, console, {.name = "unlock", .took = stopwatch.elapsed()}, answer);
 }
 
 }  // namespace
 
-void add_lock(CLI::App& app, Context& context) {
-  auto options = std::make_shared<LockFlags>();
-  CLI::App* take = app.add_subcommand("lock", "Acquire a lock, or run a command under it (cp keyspaces)");
-  take->footer(
-      "With a command, the lock is held until the command and its child processes exit (except those that call "
-      "setsid).\n"
-      "Signals are forwarded to them. RIFT_FENCE holds the fencing token. The exit code is the command's.\n"
-      "Without a command, the lock is held until its lease expires.\n"
-      "To renew it, run rift lock again with the same --holder. To release it, run rift unlock.\n"
-      "Example:  rift lock --ks bank jobs/nightly --wait 30s -- ./nightly.sh");
-  take->add_option("--ks", options->keyspace, "Keyspace")->required();
-  take->add_option("key", options->key, "Name of the lock")->required();
-  take->add_option("command", options->command, "Command to run, after --");
-  take->add_option("--holder", options->holder,
-                   "Name of the lock holder; clients with the same name share the lock (default: a unique name)");
-  take->add_option("--lease", options->lease, "Time after which the lock expires unless it is renewed")
-      ->capture_default_str();
-  take->add_option("--wait", options->wait, "How long to wait if the lock is already held")->capture_default_str();
-  add_target(*take, options->target);
-  add_format(*take, context);
-  take->callback([&context, options] { context.exit = lock(context, *options); });
+Command lock_command() {
+  Command command(
+      {.name = "lock",
+       .group = HelpGroup::data,
+       .position = 140,
+       .summary = "Acquire a lock, or run a command under it (cp keyspaces)",
+       .details =
+           "With a command, the lock is held until the command and its child processes exit (except those that call "
+           "setsid).\n"
+           "Signals are forwarded to them. RIFT_FENCE holds the fencing token. The exit code is the command's.\n"
+           "Without a command, the lock is held until its lease expires.\n"
+           "To renew it, run rift lock again with the same --holder. To release it, run rift unlock.",
+       .example = "rift lock --ks bank jobs/nightly --wait 30s -- ./nightly.sh"});
+  auto& options = command.runs(run_lock);
+  add_keyspace(command, options.keyspace);
+  command.add("key", options.key, "Name of the lock").required();
+  command.add("command", options.command, "Command to run, after --");
+  command.add("--holder", options.holder,
+              "Name of the lock holder; clients with the same name share the lock (default: a unique name)");
+  command.add("--lease", options.lease, "Time after which the lock expires unless it is renewed")
+      .shows_default()
+      .checked_by(is_lifetime);
+  command.add("--wait", options.wait, "How long to wait if the lock is already held").shows_default();
+  add_request_target(command, options.target, options.keyspace);
+  command.add_format();
+  return command;
+}
 
-  auto freed = std::make_shared<LockFlags>();
-  CLI::App* free = app.add_subcommand("unlock", "Release a lock (cp keyspaces)");
-  free->footer("Example:  rift unlock --ks bank jobs/nightly --holder me");
-  free->add_option("--ks", freed->keyspace, "Keyspace")->required();
-  free->add_option("key", freed->key, "Name of the lock")->required();
-  free->add_option("--holder", freed->holder, "Name of the lock holder, as printed by rift lock")->required();
-  add_target(*free, freed->target);
-  add_format(*free, context);
-  free->callback([&context, freed] { context.exit = unlock(context, *freed); });
+Command unlock_command() {
+  Command command({.name = "unlock",
+                   .group = HelpGroup::data,
+                   .position = 150,
+                   .summary = "Release a lock (cp keyspaces)",
+                   .example = "rift unlock --ks bank jobs/nightly --holder me"});
+  auto& options = command.runs(run_unlock);
+  add_keyspace(command, options.keyspace);
+  command.add("key", options.key, "Name of the lock").required();
+  command.add("--holder", options.holder, "Name of the lock holder, as printed by rift lock").required();
+  add_request_target(command, options.target, options.keyspace);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli
