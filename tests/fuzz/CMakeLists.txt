@@ -11,7 +11,7 @@ endif()
 set(in_src api/raw_messages server/config server/config_keys server/http_request backup/layer_file backup/manifest
            backup/records cli/admin/invitation cli/data/context_text cli/data/txn_text cli/import_export/csv_row
            cli/import_export/json_pair cli/import_export/pair_file cli/import_export/pair_table cli/import_export/table_edges
-           cli/import_export/redis_file)
+           cli/import_export/redis_file cli/command/json)
 set(in_chaos lab/body lab/sim/scenario lab_host/gate live/network_names live/packet record/redis_dialogue
              record/redis_operations record/reply_reader stores/protocol stores/recipe)
 foreach(folder src chaos)
