@@ -67,6 +67,11 @@ Json& Json::push(Json value) {
   return *this;
 }
 
+Json& Json::erase(std::string_view name) {
+  if (is_object()) changed().erase(std::string(name));
+  return *this;
+}
+
 Json Json::operator[](std::string_view name) const {
   const auto found = held().find(std::string(name));
   return found == held().end() ? Json() : of(*found);
@@ -83,6 +88,8 @@ std::string Json::text() const { return held().is_string() ? held().get<std::str
 double Json::number() const { return held().is_number() ? held().get<double>() : 0; }
 bool Json::is_true() const { return held().is_boolean() && held().get<bool>(); }
 bool Json::is_null() const { return held().is_null(); }
+bool Json::is_object() const { return held().is_object(); }
+bool Json::is_text() const { return held().is_string(); }
 
 std::string Json::dump() const { return held().dump(-1, ' ', false, Value::error_handler_t::replace); }
 

@@ -54,6 +54,7 @@ class Json {
   Json& set(std::string_view name, Json value);
   Json& set_all(const Json& object);
   Json& push(Json value);
+  Json& erase(std::string_view name);  // does nothing without such a member
 
   // These never fail: what is missing or has another type is null, empty or zero.
   Json operator[](std::string_view name) const;
@@ -62,6 +63,8 @@ class Json {
   double number() const;
   bool is_true() const;
   bool is_null() const;
+  bool is_object() const;
+  bool is_text() const;
 
   // One line, without a line break. Replaces bytes that are not UTF-8.
   std::string dump() const;

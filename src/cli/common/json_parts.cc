@@ -6,11 +6,9 @@
 #include "base/utf8.h"
 
 namespace rift::cli {
-namespace {
-
-constexpr std::string_view base64_letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 std::string base64(std::string_view bytes) {
+  constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
   std::string text;
   for (std::size_t i = 0; i < bytes.size(); i += 3) {
     std::uint32_t group = 0;
@@ -19,13 +17,11 @@ std::string base64(std::string_view bytes) {
     }
     const std::size_t letters = std::min<std::size_t>(bytes.size() - i, 3) + 1;
     for (std::size_t j = 0; j < 4; ++j) {
-      text += j < letters ? base64_letters[group >> (18 - 6 * j) & 63U] : '=';
+      text += j < letters ? alphabet[group >> (18 - 6 * j) & 63U] : '=';
     }
   }
   return text;
 }
-
-}  // namespace
 
 Json json_number(std::uint64_t value) { return std::to_string(value); }
 

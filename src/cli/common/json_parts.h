@@ -16,5 +16,6 @@ Json json_nodes(const std::vector<NodeId>& nodes);
 Json json_version(const Version& version);
 // Keys and values are bytes, but JSON strings are text: bytes that are not UTF-8 go to NAME_base64.
 void put_bytes(Json& object, std::string_view name, ByteView bytes);
+std::string base64(std::string_view bytes);
 
 }  // namespace rift::cli

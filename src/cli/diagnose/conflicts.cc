@@ -4,28 +4,21 @@
 #include <map>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include "admin/members.h"
 #include "base/difference.h"
 #include "base/limits.h"
 #include "base/node_list.h"
 #include "base/text.h"
-#include "cli/commands.h"
+#include "cli/command/command.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
-#include "cli/common/wait_line.h"
 #include "cli/data/data_hints.h"
-#include "cli/diagnose/inspect.h"
 #include "cli/diagnose/report_parts.h"
-#include "cli/diagnose/upkeep_parts.h"
 #include "client/admin.h"
 
 namespace rift::cli {
 namespace {
-
-using json = nlohmann::ordered_json;
 
 constexpr std::size_t pages_max = 1'000;  // of one ledger, whose size limit is far lower
 
@@ -63,12 +56,13 @@ bool is_same(const ConcurrentLoss& a, const ConcurrentLoss& b) {
   return a.partition == b.partition && a.key == b.key && a.loser.version == b.loser.version;
 }
 
+// By partition, key, incarnation and sequence. The id needs no node: half of the bits of an
+// incarnation are random, so two nodes hardly ever have the same one.
+using LossesById = std::map<std::tuple<PartitionId, std::string, std::uint64_t, std::uint64_t>, ReportedLoss>;
+
 // Reads one node's ledger into `all`, which merges what several nodes report about one lost write.
-// Its key needs no node id: half of the bits of an incarnation are random, so two nodes hardly ever
-// have the same one.
-Result<void> read_ledger(
-    const topology::Member& member, const std::string& keyspace, const std::string& only_key,
-    std::map<std::tuple<PartitionId, std::string, std::uint64_t, std::uint64_t>, ReportedLoss>& all) {
+Result<void> read_ledger(const topology::Member& member, const std::string& keyspace, const std::string& only_key,
+                         LossesById& all) {
   AdminClient admin(member.client_address, inspect_node_limit);
   std::string cursor;
   for (std::size_t number = 0; number < pages_max; ++number) {
@@ -93,14 +87,12 @@ Result<void> read_ledger(
 Result<Losses> gather(const ConflictsOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
   const auto catalog = TRY(admin::Members(endpoints).catalog());
-  const topology::Keyspace* named = options.keyspace.empty() ? nullptr : catalog.find(options.keyspace);
-  if (!options.keyspace.empty() && named == nullptr)
-    return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
+  const topology::Keyspace* named = options.keyspace.empty() ? nullptr : TRY(keyspace_in(catalog, options.keyspace));
   if (named != nullptr && named->mode == Mode::cp)
     return rift::fail(Code::invalid,
                       "'" + named->name + "' is a cp keyspace: its writes are linearizable, so it has no conflicts");
   Losses losses;
-  std::map<std::tuple<PartitionId, std::string, std::uint64_t, std::uint64_t>, ReportedLoss> all;
+  LossesById all;
   for (const auto& [name, keyspace] : catalog.keyspaces) {
     if (keyspace.mode == Mode::cp || (named != nullptr && name != named->name)) continue;
     for (const auto& [node, member] : catalog.members) {
@@ -115,25 +107,25 @@ Result<Losses> gather(const ConflictsOptions& options) {
 }
 
 // "24 hours" is limits::ledger_age_max, and so is "a day" in the help.
-void print(const Losses& losses) {
+void add_losses_text(Output& output, const Losses& losses) {
   for (const auto& [keyspace, loss, seen_by] : losses.reported) {
-    write_out("{}  {}\n", keyspace, quoted_start(loss.key));
-    write_out("  lost   {}\n", shown(loss.loser, loss.winner));
-    write_out("  kept   {}\n", shown(loss.winner, loss.loser));
-    write_out("  found  {} on {}\n", moment_text(loss.seen_at), names_of(seen_by));
+    output.line("{}  {}", keyspace, quoted_start(loss.key));
+    output.line("  lost   {}", shown(loss.loser, loss.winner));
+    output.line("  kept   {}", shown(loss.winner, loss.loser));
+    output.line("  found  {} on {}", moment_text(loss.seen_at), names_of(seen_by));
   }
   if (losses.reported.empty()) {
-    write_out("no lost writes in the last 24 hours{}\n", losses.silent.empty() ? "" : " on the reachable nodes");
+    output.line("no lost writes in the last 24 hours{}", losses.silent.empty() ? "" : " on the reachable nodes");
   } else {
-    write_out("{} lost to concurrent writes; to restore a lost value, write it again\n",
-              counted(losses.reported.size(), "acknowledged write"));
+    output.line("{} lost to concurrent writes; to restore a lost value, write it again",
+                counted(losses.reported.size(), "acknowledged write"));
   }
   for (const auto& [node, why] : losses.silent)
-    write_out("{} is unreachable, so its lost-write log is not included ({})\n", to_string(node), why);
+    output.line("{} is unreachable, so its lost-write log is not included ({})", to_string(node), why);
 }
 
-json to_json(const KeptVersion& kept) {
-  json value = {{"version", json_version(kept.version)},
+Json to_json(const KeptVersion& kept) {
+  Json value = {{"version", json_version(kept.version)},
                 {"written_ms", json_moment(written_at(kept.version))},
                 {"deleted", kept.deleted},
                 {"omitted", kept.omitted}};
@@ -141,49 +133,49 @@ json to_json(const KeptVersion& kept) {
   return value;
 }
 
-void print_json(const Losses& losses) {
-  json value = {{"schema", "rift.conflicts/1"}, {"losses", json::array()}, {"silent", silent_json(losses.silent)}};
-  for (const auto& [keyspace, loss, seen_by] : losses.reported) {
-    json entry = {{"keyspace", keyspace},
-                  {"loser", to_json(loss.loser)},
-                  {"winner", to_json(loss.winner)},
-                  {"seen_ms", json_moment(loss.seen_at)},
-                  {"seen_by", json_nodes(seen_by)}};
-    put_bytes(entry, "key", loss.key);
-    value["losses"].push_back(std::move(entry));
-  }
-  write_json(value);
+Json reported_loss_json(const ReportedLoss& reported) {
+  Json entry = {{"keyspace", reported.keyspace},
+                {"loser", to_json(reported.loss.loser)},
+                {"winner", to_json(reported.loss.winner)},
+                {"seen_ms", json_moment(reported.loss.seen_at)},
+                {"seen_by", json_nodes(reported.seen_by)}};
+  put_bytes(entry, "key", reported.loss.key);
+  return entry;
 }
 
-Exit conflicts(const Context& context, const ConflictsOptions& options) {
-  const auto losses = wait_for(context.format, "all nodes", [&] { return gather(options); });
+Output run_conflicts(const ConflictsOptions& options, const Console& console) {
+  const auto losses = console.wait_for("all nodes", [&] { return gather(options); });
   if (!losses) {
     const bool is_down = losses.error().code == Code::unreachable;
-    return show_error(context.format, losses.error(),
-                      is_down ? try_cluster(options.target) : "rift status" + options.target.flag());
+    return refusal(losses.error(), is_down ? try_cluster(options.target) : "rift status" + options.target.flag());
   }
-  context.format == Format::json ? print_json(*losses) : print(*losses);
-  return losses->silent.empty() ? Exit::done : Exit::not_done;
+  Output output(losses->silent.empty() ? Exit::done : Exit::not_done);
+  add_losses_text(output, *losses);
+  output.json({{"schema", "rift.conflicts/1"},
+               {"losses", Json::array_of(losses->reported, reported_loss_json)},
+               {"silent", silent_json(losses->silent)}});
+  return output;
 }
 
 }  // namespace
 
-void add_conflicts(CLI::App& app, Context& context) {
-  auto options = std::make_shared<ConflictsOptions>();
-  CLI::App* verb =
-      app.add_subcommand("conflicts", "List acknowledged writes that were overwritten by concurrent writes");
-  verb->footer(
-      "When clients write the same ap key concurrently, such as during a network partition, the last write wins.\n"
-      "Each node keeps both versions in its lost-write log for a day. Exits with 2 if a node is unreachable.\n"
-      "Examples:  rift conflicts\n"
-      "           rift conflicts --ks carts cart:7 -o json");
-  verb->add_option("key", options->key, "Show only this key");
-  verb->add_option("--ks", options->keyspace, "Show only this keyspace");
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = conflicts(context, *options); });
-
-  add_inspect(app, context);
+Command conflicts_command() {
+  Command command(
+      {.name = "conflicts",
+       .group = HelpGroup::diagnose,
+       .position = 80,
+       .summary = "List acknowledged writes that were overwritten by concurrent writes",
+       .details =
+           "When clients write the same ap key concurrently, such as during a network partition, the last write wins.\n"
+           "Each node keeps both versions in its lost-write log for a day. Exits with 2 if a node is unreachable.\n"
+           "Examples:  rift conflicts\n"
+           "           rift conflicts --ks carts cart:7 -o json"});
+  auto& options = command.runs(run_conflicts);
+  command.add("key", options.key, "Show only this key");
+  command.add("--ks", options.keyspace, "Show only this keyspace").offers(Offer::keyspaces);
+  add_survey_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

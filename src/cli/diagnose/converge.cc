@@ -1,24 +1,23 @@
-#include "cli/diagnose/converge.h"
-
+// `rift converge`: waits until all copies of a keyspace agree.
 #include <algorithm>
 #include <chrono>
 #include <map>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include "admin/agreement.h"
 #include "admin/members.h"
+#include "base/units.h"
+#include "cli/command/command.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/diagnose/await_until.h"
+#include "cli/diagnose/report_parts.h"
 
 namespace rift::cli {
 namespace {
 
-using json = nlohmann::ordered_json;
 using std::chrono::steady_clock;
 
 struct ConvergeOptions {
@@ -41,8 +40,7 @@ std::string progress_of(const Compared& compared) {
 
 Result<Compared> compare(const ConvergeOptions& options, const std::vector<std::string>& endpoints) {
   const auto catalog = TRY(admin::Members(endpoints).catalog());
-  const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
+  const topology::Keyspace* keyspace = TRY(keyspace_in(catalog, options.keyspace));
   return Compared{.keyspace = *keyspace, .copies = admin::read_copies(catalog, *keyspace)};
 }
 
@@ -58,10 +56,9 @@ bool is_moving(const topology::Keyspace& keyspace, PartitionId id) {
                      [&](const topology::Partition& it) { return it.id == id && !it.next_owners.empty(); });
 }
 
-void print(const Compared& compared) {
+void add_comparison_text(Output& output, const Compared& compared) {
   const admin::Copies& copies = compared.copies;
-  const auto differing = copies.differing();
-  for (const PartitionId partition : differing) {
+  for (const PartitionId partition : copies.differing()) {
     // Group the nodes whose copies are equal.
     std::map<std::uint64_t, std::pair<std::uint64_t, std::string>> states;  // by hash: keys, nodes
     for (const auto& [node, digest] : copies.held.at(partition)) {
@@ -69,70 +66,74 @@ void print(const Compared& compared) {
       keys = std::max(keys, digest.keys);
       nodes += (nodes.empty() ? "" : " ") + to_string(node);
     }
-    write_out("{:<16} differs:", name_of(compared.keyspace, partition));
-    for (const auto& [hash, state] : states) write_out("  {} keys on {}", state.first, state.second);
-    write_out("{}\n", is_moving(compared.keyspace, partition) ? "  (moving)" : "");
+    std::string held;
+    for (const auto& [hash, state] : states) held += fmt::format("  {} keys on {}", state.first, state.second);
+    output.line("{:<16} differs:{}{}", name_of(compared.keyspace, partition), held,
+                is_moving(compared.keyspace, partition) ? "  (moving)" : "");
   }
   for (const auto& [node, why] : copies.silent)
-    write_out("{} is unreachable or cannot read a record, so its data was not compared ({})\n", to_string(node), why);
+    output.line("{} is unreachable or cannot read a record, so its data was not compared ({})", to_string(node), why);
   if (copies.agree()) {
-    write_out("all replicas of {} agree: {} keys, tombstones included, after {:.1f} s\n", compared.keyspace.name,
-              copies.keys(), to_seconds(compared.took));
+    output.line("all replicas of {} agree: {} keys, tombstones included, after {:.1f} s", compared.keyspace.name,
+                copies.keys(), to_seconds(compared.took));
   } else {
-    write_out("the replicas of {} did not converge within {:.0f} s; to see pending hints, run rift hints\n",
-              compared.keyspace.name, to_seconds(compared.took));
+    output.line("the replicas of {} did not converge within {:.0f} s; to see pending hints, run rift hints",
+                compared.keyspace.name, to_seconds(compared.took));
   }
 }
 
-void print_json(const Compared& compared) {
+Json to_json(const Compared& compared) {
   const admin::Copies& copies = compared.copies;
-  json value = {{"schema", "rift.converge/1"},
-                {"keyspace", compared.keyspace.name},
-                {"agree", copies.agree()},
-                {"keys", json_number(copies.keys())},
-                {"took_ms", json_number(static_cast<std::uint64_t>(to_seconds(compared.took) * 1000))},
-                {"differing", json::array()},
-                {"silent", json::array()}};
+  Json differing = Json::array();
   for (const PartitionId partition : copies.differing()) {
-    json held = json::array();
-    for (const auto& [node, digest] : copies.held.at(partition)) {
-      held.push_back({{"node", node.value()}, {"keys", json_number(digest.keys)}, {"hash", json_number(digest.hash)}});
-    }
-    value["differing"].push_back({{"partition", name_of(compared.keyspace, partition)}, {"copies", held}});
+    Json held = Json::array();
+    for (const auto& [node, digest] : copies.held.at(partition))
+      held.push({{"node", node.value()}, {"keys", json_number(digest.keys)}, {"hash", json_number(digest.hash)}});
+    differing.push({{"partition", name_of(compared.keyspace, partition)}, {"copies", held}});
   }
-  for (const auto& [node, why] : copies.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
-  write_json(value);
+  return {{"schema", "rift.converge/1"},
+          {"keyspace", compared.keyspace.name},
+          {"agree", copies.agree()},
+          {"keys", json_number(copies.keys())},
+          {"took_ms", json_number(static_cast<std::uint64_t>(to_seconds(compared.took) * 1000))},
+          {"differing", differing},
+          {"silent", silent_json(copies.silent)}};
 }
 
-Exit converge(const Context& context, const ConvergeOptions& options) {
+Output run_converge(const ConvergeOptions& options, const Console&) {
   const auto limit = parse_duration(options.within);
-  if (!limit) return show_error(context.format, limit.error(), "rift converge carts --within 30s");
+  if (!limit) return refusal(limit.error(), "rift converge carts --within 30s");
   const auto configured = endpoints_of(options.target);
-  if (!configured) return show_error(context.format, configured.error(), "rift keyspace ls" + options.target.flag());
+  if (!configured) return refusal(configured.error(), "rift keyspace ls" + options.target.flag());
   const auto begun = steady_clock::now();
   const auto endpoints = await_fresh_view(*configured);
   auto compared = await_until(
       begun + *limit, [&] { return compare(options, endpoints); }, &Compared::agrees, progress_of);
-  if (!compared) return show_error(context.format, compared.error(), "rift keyspace ls" + options.target.flag());
+  if (!compared) return refusal(compared.error(), "rift keyspace ls" + options.target.flag());
   compared->took = std::chrono::duration_cast<Duration>(steady_clock::now() - begun);
-  context.format == Format::json ? print_json(*compared) : print(*compared);
-  return compared->copies.agree() ? Exit::done : Exit::not_done;
+  Output output(to_json(*compared));
+  add_comparison_text(output, *compared);
+  if (!compared->agrees()) output.exit = Exit::not_done;
+  return output;
 }
 
 }  // namespace
 
-void add_converge(CLI::App& app, Context& context) {
-  auto options = std::make_shared<ConvergeOptions>();
-  CLI::App* verb = app.add_subcommand("converge", "Wait until all replicas of a keyspace agree");
-  verb->footer(
-      "Reads and compares all data on every replica. Writes in flight show up as differences.\n"
-      "In an ap keyspace, a tombstone equals a missing key, and joining replicas are compared too.\n"
-      "Example:  rift converge carts --within 30s   (exits with 2 on timeout)");
-  verb->add_option("keyspace", options->keyspace, "Keyspace")->required();
-  verb->add_option("--within", options->within, "How long to wait")->capture_default_str();
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = converge(context, *options); });
+Command converge_command() {
+  Command command({.name = "converge",
+                   .group = HelpGroup::diagnose,
+                   .position = 70,
+                   .summary = "Wait until all replicas of a keyspace agree",
+                   .details =
+                       "Reads and compares all data on every replica. Writes in flight show up as differences.\n"
+                       "In an ap keyspace, a tombstone equals a missing key, and joining replicas are compared too.",
+                   .example = "rift converge carts --within 30s   (exits with 2 on timeout)"});
+  auto& options = command.runs(run_converge);
+  command.add("keyspace", options.keyspace, "Keyspace").required().offers(Offer::keyspaces);
+  command.add("--within", options.within, "How long to wait").shows_default();
+  add_survey_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

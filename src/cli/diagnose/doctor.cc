@@ -3,16 +3,12 @@
 #include <array>
 #include <iterator>
 
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
-
 #include "admin/diagnosis.h"
 #include "admin/outsiders.h"
 #include "base/node_list.h"
+#include "cli/command/command.h"
 #include "cli/common/fresh_view.h"
-#include "cli/common/json_parts.h"
 #include "cli/common/target.h"
-#include "cli/common/wait_line.h"
 #include "cli/data/data_hints.h"
 
 namespace rift::cli {
@@ -23,50 +19,58 @@ struct DoctorOptions {
   bool all = false;
 };
 
-Exit examine_cluster(const Context& context, const DoctorOptions& options) {
+const char* severity_word(const admin::Diagnosis& found) {
+  constexpr std::array words = {"ok", "warning", "problem"};
+  return words.at(static_cast<std::size_t>(found.severity));
+}
+
+Output diagnoses_output(const std::vector<admin::Diagnosis>& diagnoses) {
+  Output output;
+  Json findings = Json::array();
+  for (const admin::Diagnosis& found : diagnoses) {
+    if (found.severity == admin::Diagnosis::Severity::problem) output.exit = Exit::not_done;
+    findings.push(
+        {{"topic", found.topic}, {"severity", severity_word(found)}, {"cause", found.cause}, {"remedy", found.remedy}});
+    output.line("{:<8} {:<13} {}", severity_word(found), found.topic, found.cause);
+    if (!found.remedy.empty()) output.line("{:>21}  {}", "try", found.remedy);
+  }
+  output.json({{"schema", "rift.doctor/1"}, {"findings", findings}});
+  return output;
+}
+
+Output examine_cluster(const DoctorOptions& options, const Console& console) {
   const Target& target = options.target;
   std::vector<admin::Diagnosis> diagnoses;
-  const auto survey = wait_for(context.format, "the nodes", [&]() -> Result<admin::Survey> {
+  const auto survey = console.wait_for("the nodes", [&]() -> Result<admin::Survey> {
     const auto endpoints = TRY(endpoints_of(target));
     admin::Survey seen = TRY(fresh_survey(endpoints));
     diagnoses = admin::diagnose_outsiders(endpoints, seen.catalog);
     return seen;
   });
-  if (!survey) return show_connect_error(context, target, survey.error());
+  if (!survey) return connect_refusal(target, survey.error());
   for (const auto& [node, reply] : survey->nodes) {
     if (!reply && reply.error().code == Code::denied)
-      return show_error(context.format, {Code::denied, to_string(node) + ": " + reply.error().detail});
+      return refusal({Code::denied, to_string(node) + ": " + reply.error().detail});
   }
   std::ranges::move(admin::diagnose(*survey), std::back_inserter(diagnoses));
-  if (context.format == Format::text && !options.all && survey->nodes.size() > nodes_shown_max)
-    diagnoses = admin::summarize(diagnoses);
-  constexpr std::array severities = {"ok", "warning", "problem"};
-  auto findings = nlohmann::ordered_json::array();
-  bool has_problem = false;
-  for (const admin::Diagnosis& found : diagnoses) {
-    const char* severity = severities.at(static_cast<std::size_t>(found.severity));
-    has_problem = has_problem || found.severity == admin::Diagnosis::Severity::problem;
-    findings.push_back(
-        {{"topic", found.topic}, {"severity", severity}, {"cause", found.cause}, {"remedy", found.remedy}});
-    if (context.format == Format::json) continue;
-    write_out("{:<8} {:<13} {}\n", severity, found.topic, found.cause);
-    if (!found.remedy.empty()) write_out("{:>21}  {}\n", "try", found.remedy);
-  }
-  if (context.format == Format::json) write_json({{"schema", "rift.doctor/1"}, {"findings", findings}});
-  return has_problem ? Exit::not_done : Exit::done;
+  // Scripts get every finding.
+  const bool is_summary = !console.is_json() && !options.all && survey->nodes.size() > nodes_shown_max;
+  return diagnoses_output(is_summary ? admin::summarize(diagnoses) : diagnoses);
 }
 
 }  // namespace
 
-void add_doctor(CLI::App& app, Context& context) {
-  const auto options = std::make_shared<DoctorOptions>();
-  CLI::App* verb =
-      app.add_subcommand("doctor", "Check nodes, network, disks, clocks, certificates and replicas, and suggest fixes");
-  verb->footer("Example:  rift doctor   (exits with 2 if it finds a problem)");
-  verb->add_flag("--all", options->all, "List every finding, even for more than 16 nodes");
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = examine_cluster(context, *options); });
+Command doctor_command() {
+  Command command({.name = "doctor",
+                   .group = HelpGroup::diagnose,
+                   .position = 20,
+                   .summary = "Check nodes, network, disks, clocks, certificates and replicas, and suggest fixes",
+                   .example = "rift doctor   (exits with 2 if it finds a problem)"});
+  auto& options = command.runs(examine_cluster);
+  command.add("--all", options.all, "List every finding, even for more than 16 nodes");
+  add_survey_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -5,26 +5,24 @@
 #include <map>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include "admin/members.h"
 #include "admin/moves.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "base/wall.h"
-#include "cli/commands.h"
+#include "cli/command/command.h"
+#include "cli/common/flags.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/diagnose/await_until.h"
-#include "cli/diagnose/converge.h"
-#include "cli/diagnose/upkeep_parts.h"
+#include "cli/diagnose/report_parts.h"
 #include "health/replica_state.h"
 
 namespace rift::cli {
 namespace {
 
-using json = nlohmann::ordered_json;
 using std::chrono::steady_clock;
 
 std::string age_of(WallTime at) {
@@ -88,9 +86,8 @@ bool is_asked_for(const HintsOptions& options, const admin::Group& group) {
 
 Result<HintReport> look(const HintsOptions& options, const std::vector<std::string>& endpoints) {
   const auto survey = TRY(admin::Members(endpoints).survey());
-  const topology::Keyspace* named = options.keyspace.empty() ? nullptr : survey.catalog.find(options.keyspace);
-  if (!options.keyspace.empty() && named == nullptr)
-    return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
+  const topology::Keyspace* named =
+      options.keyspace.empty() ? nullptr : TRY(keyspace_in(survey.catalog, options.keyspace));
   if (named != nullptr && named->mode == Mode::cp)
     return rift::fail(Code::invalid, "'" + named->name + "' is a cp keyspace: only ap keyspaces use hinted handoff");
   HintReport report;
@@ -117,53 +114,56 @@ Result<HintReport> look(const HintsOptions& options, const std::vector<std::stri
   return report;
 }
 
-void print(const HintReport& report) {
-  for (const HintsBetween& entry : report.entries) {
-    const PendingHints& pending = entry.pending;
-    std::string what;
-    if (pending.keys > 0) {
-      what = fmt::format("{}, oldest {} ago, {}", counted(pending.keys, "key"), age_of(pending.oldest),
-                         size_of(pending.bytes));
-    }
-    if (pending.dirty_since != WallTime()) {
-      // One millisecond stands for "since the beginning": zero means that there is no bulk hint.
-      const bool is_all = pending.dirty_since <= WallTime() + WallTime::duration(1);
-      what += what.empty() ? "" : "; and ";
-      what += is_all ? "all its data" : "all writes of the last " + age_of(pending.dirty_since);
-    }
-    write_out("{:<16} {} has pending hints for {}: {}\n", entry.keyspace, to_string(entry.from),
-              to_string(pending.target), what);
+std::string pending_hints_text(const PendingHints& pending) {
+  std::string text;
+  if (pending.keys > 0) {
+    text = fmt::format("{}, oldest {} ago, {}", counted(pending.keys, "key"), age_of(pending.oldest),
+                       size_of(pending.bytes));
   }
-  for (const auto& [where, partitions] : report.handing_over) {
-    write_out("{:<16} {} is handing off its data for {}\n", where.first, to_string(where.second),
-              counted(partitions, "partition"));
-  }
-  if (report.entries.empty()) write_out("no pending hints{}\n", report.silent.empty() ? "" : " on the reachable nodes");
-  if (report.moving > 0)
-    write_out("{} moving; to see the progress, run rift status\n", counted(report.moving, "partition"));
-  if (report.under_way > 0) write_out("{} requests are in flight\n", report.under_way);
-  for (const auto& [node, why] : report.silent)
-    write_out("{:<16} {} is unreachable, so its pending hints are unknown ({})\n", "", to_string(node), why);
+  if (pending.dirty_since == WallTime()) return text;
+  // One millisecond stands for "since the beginning": zero means that there is no bulk hint.
+  const bool is_all = pending.dirty_since <= WallTime() + WallTime::duration(1);
+  if (!text.empty()) text += "; and ";
+  return text + (is_all ? "all its data" : "all writes of the last " + age_of(pending.dirty_since));
 }
 
-void print_json(const HintReport& report) {
-  json value = {
-      {"schema", "rift.hints/1"}, {"owed", json::array()},         {"under_way", json_number(report.under_way)},
-      {"moving", report.moving},  {"handing_over", json::array()}, {"silent", json::array()}};
+void add_hints_text(Output& output, const HintReport& report) {
   for (const auto& [keyspace, from, pending] : report.entries) {
-    value["owed"].push_back({{"keyspace", keyspace},
-                             {"from", from.value()},
-                             {"to", pending.target.value()},
-                             {"keys", json_number(pending.keys)},
-                             {"bytes", json_number(pending.bytes)},
-                             {"oldest_ms", json_moment(pending.oldest)},
-                             {"dirty_since_ms", json_moment(pending.dirty_since)}});
+    output.line("{:<16} {} has pending hints for {}: {}", keyspace, to_string(from), to_string(pending.target),
+                pending_hints_text(pending));
   }
+  for (const auto& [where, partitions] : report.handing_over) {
+    output.line("{:<16} {} is handing off its data for {}", where.first, to_string(where.second),
+                counted(partitions, "partition"));
+  }
+  if (report.entries.empty()) output.line("no pending hints{}", report.silent.empty() ? "" : " on the reachable nodes");
+  if (report.moving > 0)
+    output.line("{} moving; to see the progress, run rift status", counted(report.moving, "partition"));
+  if (report.under_way > 0) output.line("{} requests are in flight", report.under_way);
+  for (const auto& [node, why] : report.silent)
+    output.line("{:<16} {} is unreachable, so its pending hints are unknown ({})", "", to_string(node), why);
+}
+
+Json to_json(const HintReport& report) {
+  Json owed = Json::array();
+  for (const auto& [keyspace, from, pending] : report.entries) {
+    owed.push({{"keyspace", keyspace},
+               {"from", from.value()},
+               {"to", pending.target.value()},
+               {"keys", json_number(pending.keys)},
+               {"bytes", json_number(pending.bytes)},
+               {"oldest_ms", json_moment(pending.oldest)},
+               {"dirty_since_ms", json_moment(pending.dirty_since)}});
+  }
+  Json handing_over = Json::array();
   for (const auto& [where, partitions] : report.handing_over)
-    value["handing_over"].push_back(
-        {{"keyspace", where.first}, {"node", where.second.value()}, {"partitions", partitions}});
-  for (const auto& [node, why] : report.silent) value["silent"].push_back({{"node", node.value()}, {"why", why}});
-  write_json(value);
+    handing_over.push({{"keyspace", where.first}, {"node", where.second.value()}, {"partitions", partitions}});
+  return {{"schema", "rift.hints/1"},
+          {"owed", owed},
+          {"under_way", json_number(report.under_way)},
+          {"moving", report.moving},
+          {"handing_over", handing_over},
+          {"silent", silent_json(report.silent)}};
 }
 
 std::string hints_summary(const HintReport& report, const std::string& time_left) {
@@ -175,13 +175,12 @@ std::string hints_summary(const HintReport& report, const std::string& time_left
   return counted(report.under_way, "request is", "requests are") + " in flight";
 }
 
-Exit hints(const Context& context, const HintsOptions& options) {
+Output run_hints(const HintsOptions& options, const Console&) {
   const bool waits = !options.await.empty();
-  const auto limit = waits ? parse_duration(options.await) : Result<Duration>(Duration::zero());
-  if (!limit) return show_error(context.format, limit.error(), "rift hints --await 30s");
+  const Duration limit = waits ? TRY(parse_duration(options.await)) : Duration::zero();
   const auto configured = endpoints_of(options.target);
-  if (!configured) return show_error(context.format, configured.error(), "rift status" + options.target.flag());
-  const auto deadline = steady_clock::now() + *limit;
+  if (!configured) return refusal(configured.error(), "rift status" + options.target.flag());
+  const auto deadline = steady_clock::now() + limit;
   const auto endpoints = await_fresh_view(*configured);
   admin::TimeLeft time_left;
   const auto progress = [&](const HintReport& seen) {
@@ -189,30 +188,38 @@ Exit hints(const Context& context, const HintsOptions& options) {
   };
   const auto report = await_until(
       deadline, [&] { return look(options, endpoints); }, &HintReport::is_clear, progress);
-  if (!report) return show_error(context.format, report.error(), "rift status" + options.target.flag());
-  context.format == Format::json ? print_json(*report) : print(*report);
-  if (waits && !report->is_clear() && context.format == Format::text) tell("gave up after {}\n", options.await);
-  return waits && !report->is_clear() ? Exit::not_done : Exit::done;
+  if (!report) return refusal(report.error(), "rift status" + options.target.flag());
+  Output output(to_json(*report));
+  add_hints_text(output, *report);
+  if (waits && !report->is_clear()) {
+    output.note("gave up after {}", options.await);
+    output.exit = Exit::not_done;
+  }
+  return output;
 }
 
 }  // namespace
 
-void add_hints(CLI::App& app, Context& context) {
-  auto options = std::make_shared<HintsOptions>();
-  CLI::App* verb = app.add_subcommand("hints", "Show the pending hints of ap keyspaces (hinted handoff)");
-  verb->footer(
-      "When a replica misses a write, another node stores a hint and delivers it once the replica is reachable.\n"
-      "If there are too many hints, one bulk hint covers all writes since a point in time.\n"
-      "Examples:  rift hints\n"
-      "           rift hints --ks carts --await 30s   (exits with 2 on timeout)");
-  verb->add_option("--ks", options->keyspace, "Show only this keyspace");
-  verb->add_option("--await", options->await,
-                   "Wait up to this long until no hints or moves are pending and all replicas are reachable");
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = hints(context, *options); });
-
-  add_converge(app, context);
+Command hints_command() {
+  Command command(
+      {.name = "hints",
+       .group = HelpGroup::diagnose,
+       .position = 60,
+       .summary = "Show the pending hints of ap keyspaces (hinted handoff)",
+       .details =
+           "When a replica misses a write, another node stores a hint and delivers it once the replica is reachable.\n"
+           "If there are too many hints, one bulk hint covers all writes since a point in time.\n"
+           "Examples:  rift hints\n"
+           "           rift hints --ks carts --await 30s   (exits with 2 on timeout)"});
+  auto& options = command.runs(run_hints);
+  command.add("--ks", options.keyspace, "Show only this keyspace").offers(Offer::keyspaces);
+  command
+      .add("--await", options.await,
+           "Wait up to this long until no hints or moves are pending and all replicas are reachable")
+      .checked_by(is_duration);
+  add_survey_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

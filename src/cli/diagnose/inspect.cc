@@ -1,27 +1,23 @@
-#include "cli/diagnose/inspect.h"
-
+// `rift inspect`: one key, as each of its replicas holds it.
 #include <algorithm>
 #include <map>
 #include <span>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include "admin/members.h"
 #include "base/limits.h"
 #include "base/node_list.h"
 #include "base/text.h"
+#include "cli/command/command.h"
+#include "cli/common/flags.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
-#include "cli/common/wait_line.h"
 #include "cli/diagnose/report_parts.h"
 #include "client/admin.h"
 
 namespace rift::cli {
 namespace {
-
-using json = nlohmann::ordered_json;
 
 constexpr std::size_t shown_parts_max = 20;
 
@@ -34,29 +30,27 @@ struct InspectOptions {
 // One key, as each node that may hold a copy reports it.
 struct KeyCopies {
   std::string keyspace;
+  std::string key;
   Mode mode = Mode::ap;
   topology::Merge merge = topology::Merge::lww;
   std::string partition;  // "carts/3"
-  std::map<NodeId, KeyView> views;
-  std::map<NodeId, std::string> silent;         // owners that did not answer
-  std::map<NodeId, std::string> silent_others;  // possible fallback replicas that did not answer
+  std::map<NodeId, KeyView> views{};
+  std::map<NodeId, std::string> silent{};         // owners that did not answer
+  std::map<NodeId, std::string> silent_others{};  // possible fallback replicas that did not answer
 };
 
 Result<KeyCopies> gather_copies(const InspectOptions& options) {
   const auto endpoints = TRY(endpoints_of(options.target));
   const auto catalog = TRY(admin::Members(endpoints).catalog());
-  const topology::Keyspace* keyspace = catalog.find(options.keyspace);
-  if (keyspace == nullptr) return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
+  const topology::Keyspace* keyspace = TRY(keyspace_in(catalog, options.keyspace));
   if (options.key.empty() || options.key.size() > limits::key_bytes_max)
     return rift::fail(Code::invalid, "a key must have 1 to 4096 bytes");
   const topology::Partition& partition = topology::place(*keyspace, options.key);
   KeyCopies copies{.keyspace = keyspace->name,
+                   .key = options.key,
                    .mode = keyspace->mode,
                    .merge = keyspace->merge,
-                   .partition = topology::partition_name(*keyspace, partition),
-                   .views = {},
-                   .silent = {},
-                   .silent_others = {}};
+                   .partition = topology::partition_name(*keyspace, partition)};
   for (const NodeId owner : partition.owners) {
     const topology::Member* member = catalog.member(owner);
     auto view = member == nullptr
@@ -116,22 +110,22 @@ std::string details_of(Mode mode, const KeyView& view) {
 }
 
 // A value that is not merged has one part. Nodes of earlier releases do not report it.
-void print_value(const KeyView& view) {
+void add_value_line(Output& output, const KeyView& view) {
   if (view.deleted || view.parts.empty()) return;
-  write_out("         value {}\n", quoted_start(view.parts.front().value, view.value_bytes));
+  output.line("         value {}", quoted_start(view.parts.front().value, view.value_bytes));
 }
 
-void print_parts(topology::Merge merge, const std::vector<KeyView::Part>& parts) {
+void add_part_lines(Output& output, topology::Merge merge, const std::vector<KeyView::Part>& parts) {
   const std::size_t hidden = parts.size() - std::min(parts.size(), shown_parts_max);
-  if (hidden > 0) write_out("         {} older writes omitted; see -o json\n", hidden);
+  if (hidden > 0) output.line("         {} older writes omitted; see -o json", hidden);
   for (const KeyView::Part& part : std::span(parts).subspan(hidden)) {
-    write_out("         {} via {}: {}\n", moment_text(written_at({.hlc = part.hlc})), to_string(part.node),
-              merge == topology::Merge::counter ? fmt::format("{:+}", part.delta) : json_text(part.value));
+    output.line("         {} via {}: {}", moment_text(written_at({.hlc = part.hlc})), to_string(part.node),
+                merge == topology::Merge::counter ? fmt::format("{:+}", part.delta) : Json(part.value).dump());
   }
 }
 
-void print(const InspectOptions& options, const KeyCopies& copies) {
-  write_out("{}  {}\n", copies.partition, quoted_start(options.key));
+void add_copies_text(Output& output, const KeyCopies& copies) {
+  output.line("{}  {}", copies.partition, quoted_start(copies.key));
   const KeyView* newest = newest_of(copies);
   const bool merges = copies.merge != topology::Merge::lww;
   const KeyView* above = nullptr;
@@ -144,52 +138,51 @@ void print(const InspectOptions& options, const KeyCopies& copies) {
     holders += is_newest && is_owner ? 1U : 0U;
     owners += is_owner ? 1U : 0U;
     const std::string mark = newest == nullptr || is_newest ? " " : "!";
-    write_out("{} {:<4} {:<12} {}{}\n", mark, to_string(node), role_text(view.role), state_of(copies.mode, view),
-              details_of(copies.mode, view));
+    output.line("{} {:<4} {:<12} {}{}", mark, to_string(node), role_text(view.role), state_of(copies.mode, view),
+                details_of(copies.mode, view));
     if (!merges) {
-      print_value(view);
+      add_value_line(output, view);
     } else if (above != nullptr && !view.parts.empty() && view.parts == above->parts) {
-      write_out("         same writes as above\n");
+      output.line("         same writes as above");
     } else {
-      print_parts(copies.merge, view.parts);
+      add_part_lines(output, copies.merge, view.parts);
     }
     above = &view;
   }
-  for (const auto& [node, why] : copies.silent) write_out("? {:<4} is unreachable ({})\n", to_string(node), why);
+  for (const auto& [node, why] : copies.silent) output.line("? {:<4} is unreachable ({})", to_string(node), why);
   for (const auto& [node, why] : copies.silent_others)
-    write_out("? {:<4} is unreachable, and may hold the key as a fallback replica ({})\n", to_string(node), why);
+    output.line("? {:<4} is unreachable, and may hold the key as a fallback replica ({})", to_string(node), why);
   if (newest == nullptr) {
-    write_out("no reachable replica has this key\n");
+    output.line("no reachable replica has this key");
   } else if (merges) {
-    write_out("{} of {} replicas hold the same state{}\n", holders, owners,
-              holders < owners ? "; the others differ until the replicas merge their states" : "");
+    output.line("{} of {} replicas hold the same state{}", holders, owners,
+                holders < owners ? "; the others differ until the replicas merge their states" : "");
   } else if (copies.silent.empty()) {
-    write_out("{} of {} replicas hold the newest version\n", holders, owners);
+    output.line("{} of {} replicas hold the newest version", holders, owners);
   } else {
-    write_out("{} of {} replicas hold the newest version found; an unreachable replica may hold a newer one\n", holders,
-              owners);
+    output.line("{} of {} replicas hold the newest version found; an unreachable replica may hold a newer one", holders,
+                owners);
   }
 }
 
-json to_json(topology::Merge merge, const std::vector<KeyView::Part>& parts) {
-  json all = json::array();
-  for (const KeyView::Part& part : parts) {
-    json& one = all.emplace_back(json{{"node", part.node.value()}, {"hlc", json_number(part.hlc)}});
+Json to_json(topology::Merge merge, const std::vector<KeyView::Part>& parts) {
+  return Json::array_of(parts, [merge](const KeyView::Part& part) {
+    Json one = {{"node", part.node.value()}, {"hlc", json_number(part.hlc)}};
     if (merge == topology::Merge::counter) {
-      one["delta"] = std::to_string(part.delta);
+      one.set("delta", std::to_string(part.delta));
     } else {
       put_bytes(one, "value", part.value);
     }
-  }
-  return all;
+    return one;
+  });
 }
 
-json to_json(NodeId node, const KeyView& view) {
-  json seen = json::array();
+Json to_json(NodeId node, const KeyView& view) {
+  Json seen = Json::array();
   for (const KeyView::Seen& actor : view.seen) {
-    seen.push_back({{"node", actor.node.value()},
-                    {"incarnation", json_number(actor.incarnation)},
-                    {"sequence", json_number(actor.sequence)}});
+    seen.push({{"node", actor.node.value()},
+               {"incarnation", json_number(actor.incarnation)},
+               {"sequence", json_number(actor.sequence)}});
   }
   return {{"node", node.value()},
           {"role", to_string(view.role)},
@@ -207,45 +200,52 @@ json to_json(NodeId node, const KeyView& view) {
           {"dirty", json_nodes(view.dirty)}};
 }
 
-std::map<NodeId, std::string> all_silent(const KeyCopies& copies) {
-  std::map<NodeId, std::string> all = copies.silent;
-  all.insert(copies.silent_others.begin(), copies.silent_others.end());
-  return all;
-}
-
-void print_json(const InspectOptions& options, const KeyCopies& copies) {
-  json value = {
-      {"schema", "rift.inspect/1"},    {"keyspace", copies.keyspace}, {"mode", std::string(to_string(copies.mode))},
-      {"partition", copies.partition}, {"owners", json::array()},     {"silent", silent_json(all_silent(copies))}};
-  put_bytes(value, "key", options.key);
+Json to_json(const KeyCopies& copies) {
+  Json owners = Json::array();
   for (const auto& [node, view] : copies.views) {
-    json& owner = value["owners"].emplace_back(to_json(node, view));
-    if (copies.merge != topology::Merge::lww) owner["parts"] = to_json(copies.merge, view.parts);
+    Json owner = to_json(node, view);
+    if (copies.merge != topology::Merge::lww) owner.set("parts", to_json(copies.merge, view.parts));
+    owners.push(std::move(owner));
   }
-  write_json(value);
+  std::map<NodeId, std::string> silent = copies.silent;
+  silent.insert(copies.silent_others.begin(), copies.silent_others.end());
+  Json document = {{"schema", "rift.inspect/1"},
+                   {"keyspace", copies.keyspace},
+                   {"mode", to_string(copies.mode)},
+                   {"partition", copies.partition},
+                   {"owners", owners},
+                   {"silent", silent_json(silent)}};
+  put_bytes(document, "key", copies.key);
+  return document;
 }
 
-Exit inspect(const Context& context, const InspectOptions& options) {
-  const auto copies = wait_for(context.format, "all nodes", [&] { return gather_copies(options); });
-  if (!copies) return show_error(context.format, copies.error(), "rift keyspace ls" + options.target.flag());
-  context.format == Format::json ? print_json(options, *copies) : print(options, *copies);
-  return copies->views.empty() ? Exit::unreachable : Exit::done;
+Output run_inspect(const InspectOptions& options, const Console& console) {
+  const auto copies = console.wait_for("all nodes", [&] { return gather_copies(options); });
+  if (!copies) return refusal(copies.error(), "rift keyspace ls" + options.target.flag());
+  Output output(to_json(*copies));
+  add_copies_text(output, *copies);
+  if (copies->views.empty()) output.exit = Exit::unreachable;
+  return output;
 }
 
 }  // namespace
 
-void add_inspect(CLI::App& app, Context& context) {
-  auto options = std::make_shared<InspectOptions>();
-  CLI::App* verb = app.add_subcommand("inspect", "Show the value and version of a key on each replica");
-  verb->footer(
-      "Shows each replica's local version and pending hints, without repairing anything. `!` marks a stale replica.\n"
-      "For siblings, sets and counters, it lists the individual writes, and `!` marks a replica whose state differs.\n"
-      "Example:  rift inspect --ks carts cart:7");
-  verb->add_option("key", options->key, "Key")->required();
-  verb->add_option("--ks", options->keyspace, "Keyspace")->required();
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = inspect(context, *options); });
+Command inspect_command() {
+  Command command({.name = "inspect",
+                   .group = HelpGroup::diagnose,
+                   .position = 50,
+                   .summary = "Show the value and version of a key on each replica",
+                   .details = "Shows each replica's local version and pending hints, without repairing anything. `!` "
+                              "marks a stale replica.\n"
+                              "For siblings, sets and counters, it lists the individual writes, and `!` marks a "
+                              "replica whose state differs.",
+                   .example = "rift inspect --ks carts cart:7"});
+  auto& options = command.runs(run_inspect);
+  command.add("key", options.key, "Key").required();
+  add_keyspace(command, options.keyspace);
+  add_survey_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -1,17 +1,15 @@
 #include "cli/diagnose/report_parts.h"
 
 #include <fmt/chrono.h>
-#include <nlohmann/json.hpp>
 
 #include "cli/common/json_parts.h"
-#include "cli/common/output.h"
 
 namespace rift::cli {
-namespace {
 
-using json = nlohmann::ordered_json;
-
-}  // namespace
+Result<const topology::Keyspace*> keyspace_in(const topology::Catalog& catalog, const std::string& name) {
+  if (const topology::Keyspace* keyspace = catalog.find(name)) return keyspace;
+  return fail(Code::unknown_keyspace, "there is no keyspace '" + name + "'");
+}
 
 std::string moment_text(WallTime at) {
   const auto ms = at.time_since_epoch().count();
@@ -28,19 +26,18 @@ std::string role_text(ReplicaRole role) {
 WallTime written_at(const Version& version) { return WallTime(std::chrono::milliseconds(version.hlc >> 16U)); }
 
 std::string quoted_start(std::string_view part, std::size_t size) {
-  const std::string text(part.substr(0, shown_bytes_max));
-  return json_text(text) + (part.size() > shown_bytes_max ? "..." : "") +
+  return Json(part.substr(0, shown_bytes_max)).dump() + (part.size() > shown_bytes_max ? "..." : "") +
          (size > shown_bytes_max ? fmt::format(" ({} bytes)", size) : "");
 }
 std::string quoted_start(std::string_view bytes) { return quoted_start(bytes, bytes.size()); }
 
-json silent_json(const std::map<NodeId, std::string>& silent) {
-  json value = json::array();
-  for (const auto& [node, why] : silent) value.push_back({{"node", node.value()}, {"why", why}});
+Json silent_json(const std::map<NodeId, std::string>& silent) {
+  Json value = Json::array();
+  for (const auto& [node, why] : silent) value.push({{"node", node.value()}, {"why", why}});
   return value;
 }
 
-json json_role_event(const RoleEvent& event) {
+Json json_role_event(const RoleEvent& event) {
   return {{"wall_ms", json_number(static_cast<std::uint64_t>(event.at.time_since_epoch().count()))},
           {"role", to_string(event.role)},
           {"term", json_number(event.term.value())},

@@ -2,22 +2,17 @@
 // cluster can still survive.
 #include <algorithm>
 
-#include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
-
 #include "admin/labels.h"
 #include "admin/members.h"
 #include "admin/moves.h"
 #include "base/node_list.h"
-#include "cli/commands.h"
+#include "cli/command/command.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
 #include "cli/diagnose/report_parts.h"
 #include "cli/diagnose/status_text.h"
 #include "cli/diagnose/upkeep_parts.h"
-#include "cli/diagnose/why_leader.h"
 #include "cli/local/supervise.h"
 #include "client/admin.h"
 #include "health/tolerance.h"
@@ -26,91 +21,132 @@
 namespace rift::cli {
 namespace {
 
-using json = nlohmann::ordered_json;
-
 constexpr auto node_limit = std::chrono::seconds(2);
 
-json to_json(const std::map<std::string, std::uint64_t>& counters) {
-  json value = json::object();
-  for (const auto& [name, count] : counters) value[name] = json_number(count);
+Json to_json(const std::map<std::string, std::uint64_t>& counters) {
+  Json value = Json::object();
+  for (const auto& [name, count] : counters) value.set(name, json_number(count));
   return value;
 }
 
-json to_json(const Comparison& comparison) {
+Json anti_entropy_json(const Comparison& comparison) {
   return {{"peer", comparison.peer.value()},
           {"wall_ms", json_moment(comparison.at)},
           {"keys_differed", json_number(comparison.keys_differed)},
           {"bytes", json_number(comparison.bytes)}};
 }
 
-json to_json(const ReplicaStatus& replica) {
-  json value = {{"partition", replica.partition.value()},
-                {"name", replica.name},
-                {"mode", std::string(to_string(replica.mode))},
-                {"role", to_string(replica.role)},
-                {"leader", replica.leader.value()},
-                {"term", json_number(replica.term.value())},
-                {"commit", json_number(replica.commit.value())},
-                {"applied", json_number(replica.applied.value())},
-                {"last", json_number(replica.last.value())},
-                {"pending", json_number(replica.pending)},
-                {"hints", json_number(replica.hints)},
-                {"last_change", replica.last_change},
-                {"voters", json_nodes(replica.voters)},
-                {"learners", json_nodes(replica.learners)},
-                {"settled", replica.settled},
-                {"history", json::array()},
-                {"counters", to_json(replica.counters.by_name())},
-                {"comparisons", json::array()},
-                {"holdups", json::array()}};
-  for (const Comparison& comparison : replica.comparisons) value["comparisons"].push_back(to_json(comparison));
-  for (const Holdup& holdup : replica.holdups)
-    value["holdups"].push_back({{"node", holdup.node.value()}, {"why", server::name_of(holdup.why)}});
-  for (const RoleEvent& event : replica.history) value["history"].push_back(json_role_event(event));
-  return value;
+Json holdup_json(const Holdup& holdup) { return {{"node", holdup.node.value()}, {"why", server::name_of(holdup.why)}}; }
+
+Json replica_status_json(const ReplicaStatus& replica) {
+  return {{"partition", replica.partition.value()},
+          {"name", replica.name},
+          {"mode", to_string(replica.mode)},
+          {"role", to_string(replica.role)},
+          {"leader", replica.leader.value()},
+          {"term", json_number(replica.term.value())},
+          {"commit", json_number(replica.commit.value())},
+          {"applied", json_number(replica.applied.value())},
+          {"last", json_number(replica.last.value())},
+          {"pending", json_number(replica.pending)},
+          {"hints", json_number(replica.hints)},
+          {"last_change", replica.last_change},
+          {"voters", json_nodes(replica.voters)},
+          {"learners", json_nodes(replica.learners)},
+          {"settled", replica.settled},
+          {"history", Json::array_of(replica.history, json_role_event)},
+          {"counters", to_json(replica.counters.by_name())},
+          {"comparisons", Json::array_of(replica.comparisons, anti_entropy_json)},
+          {"holdups", Json::array_of(replica.holdups, holdup_json)}};
 }
 
-json to_json(const std::optional<topology::ClockSkew>& skew) {
+Json to_json(const std::optional<topology::ClockSkew>& skew) {
   if (!skew) return nullptr;
   return {{"ahead_ms", std::to_string(skew->ahead.count())}, {"of", json_nodes(skew->of)}};
 }
 
-json to_json(const std::optional<env::Space>& disk) {
+Json to_json(const std::optional<env::Space>& disk) {
   if (!disk) return nullptr;
   return {{"free_bytes", json_number(disk->free_bytes)},
           {"reserve_bytes", json_number(disk->reserve_bytes)},
           {"full", disk->is_full()}};
 }
 
-json to_json(const std::string& endpoint, const Result<StatusReply>& reply) {
+Json node_row_json(const NodeRow& row) {
+  const auto& [node, endpoint, reply] = row;
   if (!reply) {
     return {{"endpoint", endpoint},
             {"reachable", false},
-            {"code", std::string(to_string(reply.error().code))},
+            {"code", to_string(reply.error().code)},
             {"why", reply.error().detail}};
   }
   const NodeStatus& status = reply->status;
-  json value = {{"endpoint", endpoint},
-                {"reachable", true},
-                {"node", status.identity.node.value()},
-                {"cluster", to_string(status.identity.cluster)},
-                {"disk", to_string(status.identity.disk)},
-                {"incarnation", json_number(status.identity.incarnation)},
-                {"ready", status.ready},
-                {"not_ready_because", status.not_ready_because},
-                {"map_epoch", json_number(status.epoch.value())},
-                {"map_age_ms", status.map_age ? json(to_milliseconds(*status.map_age)) : json()},
-                {"reaches", json_nodes(status.reachable)},
-                {"clock_skew", to_json(status.clock_skew)},
-                {"space", to_json(status.disk)},
-                {"release", status.process.release},
-                {"insecure", status.process.exposure == Exposure::insecure},
-                {"closed", status.process.exposure == Exposure::closed},
-                {"certificate_end_ms", json_moment(status.process.certificate_end)},
-                {"replicas", json::array()},
-                {"counters", to_json(status.counters.by_name())}};
-  for (const ReplicaStatus& replica : status.replicas) value["replicas"].push_back(to_json(replica));
+  return {{"endpoint", endpoint},
+          {"reachable", true},
+          {"node", status.identity.node.value()},
+          {"cluster", to_string(status.identity.cluster)},
+          {"disk", to_string(status.identity.disk)},
+          {"incarnation", json_number(status.identity.incarnation)},
+          {"ready", status.ready},
+          {"not_ready_because", status.not_ready_because},
+          {"map_epoch", json_number(status.epoch.value())},
+          {"map_age_ms", status.map_age ? Json(to_milliseconds(*status.map_age)) : Json()},
+          {"reaches", json_nodes(status.reachable)},
+          {"clock_skew", to_json(status.clock_skew)},
+          {"space", to_json(status.disk)},
+          {"release", status.process.release},
+          {"insecure", status.process.exposure == Exposure::insecure},
+          {"closed", status.process.exposure == Exposure::closed},
+          {"certificate_end_ms", json_moment(status.process.certificate_end)},
+          {"replicas", Json::array_of(status.replicas, replica_status_json)},
+          {"counters", to_json(status.counters.by_name())}};
+}
+
+Json upkeep_json(const admin::Survey& survey, const std::string& keyspace) {
+  Json moves = Json::array();
+  for (const admin::Move& move : admin::moves_in(survey, keyspace)) {
+    moves.push({{"partition", move.partition},
+                {"from", json_nodes(move.from)},
+                {"to", json_nodes(move.to)},
+                {"filled_percent", move.filled_percent.value_or(0)}});
+  }
+  const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace);
+  return {{"moves", moves},
+          {"tombstones", json_number(upkeep.tombstones)},
+          {"damaged_records", json_number(upkeep.damaged_records)},
+          {"staleness", json_staleness(upkeep.staleness)}};
+}
+
+Json keyspace_status_json(const admin::Survey& survey, const topology::Keyspace& keyspace) {
+  Json leaders = Json::array();
+  for (const admin::Group& group : survey.groups) {
+    if (group.keyspace == keyspace.name && group.mode == Mode::cp) leaders.push(group.leader.value());
+  }
+  Json value = {{"name", keyspace.name},
+                {"mode", to_string(keyspace.mode)},
+                {"copies", keyspace.copies},
+                {"leaders", leaders},
+                {"tolerated_failures", std::max<std::ptrdiff_t>(margins_of(survey, keyspace).majority, 0)},
+                {"what_can_fail", health::what_can_fail(survey, keyspace)}};
+  if (keyspace.mode == Mode::ap) value.set_all(upkeep_json(survey, keyspace.name));
+  if (!keyspace.leader_region.empty()) value.set("leader_region", keyspace.leader_region);
   return value;
+}
+
+// Scripts rely on one entry for each endpoint, so this adds no other members.
+Json cluster_status_json(const std::vector<NodeRow>& rows, const Result<admin::Survey>& survey) {
+  Json keyspaces = Json::array();
+  Json regions;
+  if (survey) {
+    for (const auto& [name, keyspace] : survey->catalog.keyspaces)
+      keyspaces.push(keyspace_status_json(*survey, keyspace));
+    for (const auto& [region, members] : admin::labelled_members(survey->catalog))
+      regions.set(region, json_nodes(members));
+  }
+  Json document = {
+      {"schema", "rift.status/1"}, {"nodes", Json::array_of(rows, node_row_json)}, {"keyspaces", keyspaces}};
+  if (!regions.is_null()) document.set("regions", regions);
+  return document;
 }
 
 // Appends the members that no endpoint has led to, and names the endpoints that did not respond.
@@ -131,50 +167,29 @@ void add_other_members(const admin::Survey& survey, std::vector<NodeRow>& rows) 
   }
 }
 
-json upkeep_json(const admin::Survey& survey, const std::string& keyspace) {
-  const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace);
-  json value = {{"moves", json::array()},
-                {"tombstones", json_number(upkeep.tombstones)},
-                {"damaged_records", json_number(upkeep.damaged_records)},
-                {"staleness", json_staleness(upkeep.staleness)}};
-  for (const admin::Move& move : admin::moves_in(survey, keyspace)) {
-    value["moves"].push_back({{"partition", move.partition},
-                              {"from", json_nodes(move.from)},
-                              {"to", json_nodes(move.to)},
-                              {"filled_percent", move.filled_percent.value_or(0)}});
-  }
-  return value;
-}
-
-json to_json(const admin::Survey& survey) {
-  json keyspaces = json::array();
-  for (const auto& [name, keyspace] : survey.catalog.keyspaces) {
-    json leaders = json::array();
-    for (const admin::Group& group : survey.groups) {
-      if (group.keyspace == name && group.mode == Mode::cp) leaders.push_back(group.leader.value());
-    }
-    keyspaces.push_back({{"name", name},
-                         {"mode", std::string(to_string(keyspace.mode))},
-                         {"copies", keyspace.copies},
-                         {"leaders", leaders},
-                         {"tolerated_failures", std::max<std::ptrdiff_t>(margins_of(survey, keyspace).majority, 0)},
-                         {"what_can_fail", health::what_can_fail(survey, keyspace)}});
-    if (keyspace.mode == Mode::ap) keyspaces.back().update(upkeep_json(survey, name));
-    if (!keyspace.leader_region.empty()) keyspaces.back()["leader_region"] = keyspace.leader_region;
-  }
-  return keyspaces;
-}
-
 struct StatusOptions {
   Target target;
   bool partitions = false;
   bool all = false;
 };
 
-Exit status(const Context& context, const StatusOptions& options) {
+std::string cluster_status_text(const StatusOptions& options, std::vector<NodeRow> rows,
+                                const Result<admin::Survey>& survey) {
+  if (survey) add_other_members(*survey, rows);
+  const Detail detail = options.all || rows.size() <= nodes_shown_max ? Detail::each_node : Detail::summary;
+  std::string text = nodes_text(rows, detail);
+  if (!survey) return text;
+  text += keyspaces_text(*survey, detail);
+  for (const auto& [name, keyspace] : survey->catalog.keyspaces) {
+    if (options.partitions && keyspace.mode == Mode::ap) text += partitions_text(*survey, name);
+  }
+  return text;
+}
+
+Output run_status(const StatusOptions& options, const Console& console) {
   const Target& target = options.target;
   const auto endpoints = endpoints_of(target);
-  if (!endpoints) return show_error(context.format, endpoints.error(), unreachable_hint(target, endpoints.error()));
+  if (!endpoints) return refusal(endpoints.error(), unreachable_hint(target, endpoints.error()));
   const Time question(std::chrono::steady_clock::now().time_since_epoch());
   // The same endpoints, newest cluster map first: Members takes the map of the first that answers.
   const auto fresh_endpoints = await_fresh_view(*endpoints);
@@ -191,44 +206,29 @@ Exit status(const Context& context, const StatusOptions& options) {
   // for what one node reports.
   const auto survey = target.via.empty() && reached > 0 ? admin::Members(fresh_endpoints).fresh_survey(question)
                                                         : Result<admin::Survey>(rift::fail(Code::not_ready, ""));
-  // Scripts rely on one JSON entry for each endpoint.
-  if (survey && context.format == Format::text) add_other_members(*survey, rows);
-  const Detail detail = options.all || rows.size() <= nodes_shown_max ? Detail::each_node : Detail::summary;
-  if (context.format == Format::text) write_out("{}", nodes_text(rows, detail));
-  if (context.format == Format::json) {
-    json nodes = json::array();
-    for (const NodeRow& row : rows) nodes.push_back(to_json(row.endpoint, row.reply));
-    json value = {
-        {"schema", "rift.status/1"}, {"nodes", nodes}, {"keyspaces", survey ? to_json(*survey) : json::array()}};
-    if (survey) {
-      for (const auto& [region, members] : admin::labelled_members(survey->catalog))
-        value["regions"][region] = json_nodes(members);
-    }
-    write_json(value);
-  } else if (survey) {
-    write_out("{}", keyspaces_text(*survey, detail));
-    for (const auto& [name, keyspace] : survey->catalog.keyspaces) {
-      if (options.partitions && keyspace.mode == Mode::ap) write_out("{}", partitions_text(*survey, name));
-    }
-  }
-  if (reached > 0) return Exit::done;
-  return is_denied ? Exit::not_done : Exit::unreachable;
+  Output output;
+  if (reached == 0) output.exit = is_denied ? Exit::not_done : Exit::unreachable;
+  // The document is large: it has every counter of every replica.
+  if (console.is_json()) return output.json(cluster_status_json(rows, survey));
+  return output.text(cluster_status_text(options, std::move(rows), survey));
 }
 
 }  // namespace
 
-void add_status(CLI::App& app, Context& context) {
-  auto options = std::make_shared<StatusOptions>();
-  CLI::App* verb = app.add_subcommand("status", "Show nodes, replicas, leaders and fault tolerance");
-  verb->footer("Example:  rift status -o json");
-  verb->add_flag("--partitions", options->partitions,
-                 "Also list the last anti-entropy runs and any move in progress for each ap partition");
-  verb->add_flag("--all", options->all, "Give each node its own lines, even if there are more than 16");
-  add_target(*verb, options->target);
-  options->target.deadline_option->description(deadline_without_effect);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = status(context, *options); });
-  add_why_leader(app, context);
+Command status_command() {
+  Command command({.name = "status",
+                   .group = HelpGroup::diagnose,
+                   .position = 10,
+                   .summary = "Show nodes, replicas, leaders and fault tolerance",
+                   .example = "rift status -o json"});
+  auto& options = command.runs(run_status);
+  command.add("--partitions", options.partitions,
+              "Also list the last anti-entropy runs and any move in progress for each ap partition");
+  command.add("--all", options.all, "Give each node its own lines, even if there are more than 16");
+  add_target(command, options.target);
+  command.flag("--deadline").help = deadline_without_effect;
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -7,16 +7,17 @@
 
 #include "access/certificates.h"
 #include "admin/moves.h"
+#include "admin/upkeep.h"
 #include "base/node_list.h"
 #include "base/text.h"
 #include "base/wall.h"
 #include "cli/admin/node_column.h"
 #include "cli/diagnose/report_parts.h"
-#include "cli/diagnose/upkeep_parts.h"
 #include "health/replica_state.h"
 #include "health/tolerance.h"
 #include "kv/full_disk.h"
 #include "kv/map_age.h"
+#include "table/table.h"
 #include "topology/region_copies.h"
 
 namespace rift::cli {
@@ -148,20 +149,19 @@ std::string upkeep_text(const admin::Survey& survey, const std::string& keyspace
 }
 
 std::string roles_text(const admin::Survey& survey, const ColumnWidths& widths) {
-  std::string text;
   const NodeColumn column(survey.catalog);
-  text += fmt::format("\n{}", column.cell("", "region"));
-  for (const auto& [name, width] : widths) text += fmt::format(" {:<{}}", name, width);
+  table::Table roles{.columns = {{column.cell("", "region")}}};
+  for (const auto& [name, width] : widths) roles.columns.push_back({name, width});
   for (const auto& [node, member] : survey.catalog.members) {
-    text += fmt::format("\n{}", column.cell(member));
     if (survey.status(node) == nullptr) {
-      text += " unreachable";
+      roles.add_line(column.cell(member) + " unreachable");
       continue;
     }
-    for (const auto& [name, width] : widths) text += fmt::format(" {:<{}}", cell_of(survey, name, node), width);
+    table::Cells cells = {column.cell(member)};
+    for (const auto& [name, width] : widths) cells.emplace_back(cell_of(survey, name, node));
+    roles.add(std::move(cells));
   }
-  text += "\n";
-  return text;
+  return "\n" + table::terminal(roles);
 }
 
 // Such as "1 to 3", of the nodes that have any.

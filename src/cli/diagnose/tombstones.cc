@@ -1,110 +1,116 @@
 // `rift tombstones`: the deletes that ap keyspaces still keep, and which members hold up their
 // purge.
-#include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
 
+#include "admin/upkeep.h"
 #include "base/text.h"
 #include "base/wall.h"
-#include "cli/commands.h"
-#include "cli/common/empty_word.h"
+#include "cli/command/command.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
-#include "cli/common/wait_line.h"
-#include "cli/diagnose/advise.h"
 #include "cli/diagnose/upkeep_parts.h"
 #include "server/metrics.h"
 
 namespace rift::cli {
 namespace {
 
-using json = nlohmann::ordered_json;
+struct TombstonesOptions {
+  Target target;
+  std::string keyspace;  // empty: all ap keyspaces
+};
 
-void print_tombstones(const admin::Survey& survey, const topology::Keyspace& keyspace) {
+std::string tombstones_summary(const admin::Upkeep& upkeep) {
+  if (upkeep.tombstones == 0) return "no tombstones";
+  const std::string count = counted(upkeep.tombstones, "tombstone");
+  if (upkeep.purged_until == WallTime()) return count + "; the oldest deletes are not purged yet";
+  return count + "; deletes from " + admin::time_ago(upkeep.purged_until, wall_now()) + " and earlier are purged";
+}
+
+void add_tombstones_text(Output& output, const admin::Survey& survey, const topology::Keyspace& keyspace) {
   const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace.name);
-  const std::string purged =
-      upkeep.purged_until == WallTime()
-          ? "the oldest deletes are not purged yet"
-          : "deletes from " + admin::time_ago(upkeep.purged_until, wall_now()) + " and earlier are purged";
-  write_out("{}: {}\n", keyspace.name,
-            upkeep.tombstones == 0 ? "no tombstones" : counted(upkeep.tombstones, "tombstone") + "; " + purged);
+  output.line("{}: {}", keyspace.name, tombstones_summary(upkeep));
   for (const auto& [holder, partitions] : upkeep.holdups) {
-    write_out("  {} blocks the purge in {} of {}. {}.\n", to_string(holder.first), partitions.size(),
-              counted(keyspace.partitions.size(), "partition"),
-              admin::explain_holdup(survey.catalog, holder.first, holder.second));
+    const auto& [node, why] = holder;
+    output.line("  {} blocks the purge in {} of {}. {}.", to_string(node), partitions.size(),
+                counted(keyspace.partitions.size(), "partition"), admin::explain_holdup(survey.catalog, node, why));
   }
   if (upkeep.tombstones > 0 && keyspace.grace) {
-    write_out(
+    output.line(
         "  Tombstones are purged after node.purge_after even if a replica missed them (--purge grace), so deleted "
-        "values can reappear.\n");
+        "values can reappear.");
   } else if (upkeep.tombstones > 0 && upkeep.holdups.empty()) {
-    write_out(
-        "  No member blocks the purge. Tombstones are purged after node.purge_after, once anti-entropy has run.\n");
+    output.line(
+        "  No member blocks the purge. Tombstones are purged after node.purge_after, once anti-entropy has run.");
   }
   for (const NodeId node : upkeep.silent)
-    write_out("  {} is unreachable, so its tombstones are not counted.\n", to_string(node));
+    output.line("  {} is unreachable, so its tombstones are not counted.", to_string(node));
 }
 
-json tombstones_json(const admin::Survey& survey, const topology::Keyspace& keyspace) {
+Json tombstones_json(const admin::Survey& survey, const topology::Keyspace& keyspace) {
   const admin::Upkeep upkeep = admin::upkeep_of(survey, keyspace.name);
-  json value = {{"name", keyspace.name},
-                {"purge", keyspace.grace ? "grace" : "horizon"},
-                {"tombstones", json_number(upkeep.tombstones)},
-                {"purged", json_number(upkeep.purged)},
-                {"purged_until_ms", json_moment(upkeep.purged_until)},
-                {"holdups", json::array()},
-                {"silent", json_nodes({upkeep.silent.begin(), upkeep.silent.end()})}};
+  Json holdups = Json::array();
   for (const auto& [holder, partitions] : upkeep.holdups) {
-    value["holdups"].push_back({{"node", holder.first.value()},
-                                {"why", server::name_of(holder.second)},
-                                {"partitions", partitions},
-                                {"advice", admin::explain_holdup(survey.catalog, holder.first, holder.second)}});
+    const auto& [node, why] = holder;
+    holdups.push({{"node", node.value()},
+                  {"why", server::name_of(why)},
+                  {"partitions", std::vector(partitions.begin(), partitions.end())},
+                  {"advice", admin::explain_holdup(survey.catalog, node, why)}});
   }
-  return value;
+  return {{"name", keyspace.name},
+          {"purge", keyspace.grace ? "grace" : "horizon"},
+          {"tombstones", json_number(upkeep.tombstones)},
+          {"purged", json_number(upkeep.purged)},
+          {"purged_until_ms", json_moment(upkeep.purged_until)},
+          {"holdups", holdups},
+          {"silent", json_nodes({upkeep.silent.begin(), upkeep.silent.end()})}};
 }
 
-Exit tombstones(const Context& context, const UpkeepOptions& options) {
-  const auto survey = wait_for(context.format, "the members", [&] { return survey_for(options); });
-  if (!survey) return show_upkeep_error(context, options, survey.error());
-  std::vector<const topology::Keyspace*> keyspaces;
-  for (const auto& [name, keyspace] : survey->catalog.keyspaces) {
-    if (keyspace.mode == Mode::ap && (options.keyspace.empty() || name == options.keyspace))
-      keyspaces.push_back(&keyspace);
+// The keyspace called `only`, or all ap keyspaces if that is empty.
+Result<std::vector<topology::Keyspace>> keyspaces_with_tombstones(const topology::Catalog& catalog,
+                                                                  const std::string& only) {
+  std::vector<topology::Keyspace> keyspaces;
+  for (const auto& [name, keyspace] : catalog.keyspaces) {
+    if (keyspace.mode == Mode::ap && (only.empty() || name == only)) keyspaces.push_back(keyspace);
   }
-  if (keyspaces.empty() && !options.keyspace.empty()) {
-    return show_upkeep_error(
-        context, options,
-        {Code::invalid,
-         "'" + options.keyspace + "' is a cp keyspace: its tombstones are purged when its history is compacted"});
+  if (only.empty() || !keyspaces.empty()) return keyspaces;
+  return fail(Code::invalid,
+              "'" + only + "' is a cp keyspace: its tombstones are purged when its history is compacted");
+}
+
+Output run_tombstones(const TombstonesOptions& options, const Console& console) {
+  const auto survey = console.wait_for("the members", [&] { return survey_for(options.target, options.keyspace); });
+  if (!survey) return upkeep_refusal(options.target, survey.error());
+  const auto keyspaces = keyspaces_with_tombstones(survey->catalog, options.keyspace);
+  if (!keyspaces) return upkeep_refusal(options.target, keyspaces.error());
+
+  Output output;
+  Json entries = Json::array();
+  for (const topology::Keyspace& keyspace : *keyspaces) {
+    add_tombstones_text(output, *survey, keyspace);
+    entries.push(tombstones_json(*survey, keyspace));
   }
-  if (context.format == Format::json) {
-    json value = {{"schema", "rift.tombstones/1"}, {"keyspaces", json::array()}};
-    for (const topology::Keyspace* keyspace : keyspaces)
-      value["keyspaces"].push_back(tombstones_json(*survey, *keyspace));
-    write_json(value);
-    return Exit::done;
-  }
-  if (keyspaces.empty()) write_out("there is no ap keyspace\n");
-  for (const topology::Keyspace* keyspace : keyspaces) print_tombstones(*survey, *keyspace);
-  return Exit::done;
+  if (keyspaces->empty()) output.line("there is no ap keyspace");
+  output.json({{"schema", "rift.tombstones/1"}, {"keyspaces", entries}});
+  return output;
 }
 
 }  // namespace
 
-void add_upkeep(CLI::App& app, Context& context) {
-  auto options = std::make_shared<UpkeepOptions>();
-  CLI::App* verb =
-      app.add_subcommand("tombstones", "Show the tombstones of ap keyspaces, and any nodes that block their purge");
-  verb->footer(
-      "A delete leaves a tombstone, so that no older value can reappear. It is purged once every member\n"
-      "guarantees that it will deliver no older write, so one unreachable member blocks the purge.\n"
-      "Example:  rift tombstones --ks carts");
-  refuse_empty(verb->add_option("--ks", options->keyspace, "Show only this keyspace"), "all keyspaces");
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = tombstones(context, *options); });
-
-  add_advise(app, context);
+Command tombstones_command() {
+  Command command(
+      {.name = "tombstones",
+       .group = HelpGroup::diagnose,
+       .position = 90,
+       .summary = "Show the tombstones of ap keyspaces, and any nodes that block their purge",
+       .details = "A delete leaves a tombstone, so that no older value can reappear. It is purged once every member\n"
+                  "guarantees that it will deliver no older write, so one unreachable member blocks the purge.",
+       .example = "rift tombstones --ks carts"});
+  auto& options = command.runs(run_tombstones);
+  command.add("--ks", options.keyspace, "Show only this keyspace").not_empty("all keyspaces").offers(Offer::keyspaces);
+  add_survey_target(command, options.target);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -5,13 +5,10 @@
 #include <future>
 #include <thread>
 
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
-
 #include "admin/members.h"
 #include "base/steady.h"
+#include "cli/command/command.h"
 #include "cli/common/json_parts.h"
-#include "cli/common/printed.h"
 #include "cli/common/target.h"
 #include "cli/data/data_hints.h"
 #include "cli/diagnose/top_frame.h"
@@ -61,31 +58,31 @@ class StatusPoller {
   std::map<NodeId, AdminClient> admins_;
 };
 
-std::string frame_json(const TopFrame& frame) {
-  using nlohmann::ordered_json;
-  const auto with_rate = [](ordered_json value, const RequestRate& rate) {
-    value.update({{"per_second", rate.per_second},
-                  {"failed_per_second", rate.failed_per_second},
-                  {"p50_ms", rate.p50_ms},
-                  {"p99_ms", rate.p99_ms}});
-    return value;
-  };
-  ordered_json value = {
-      {"schema", "rift.top/1"}, {"nodes", ordered_json::array()}, {"requests", ordered_json::array()}};
+Json to_json(const RequestRate& rate) {
+  return {{"per_second", rate.per_second},
+          {"failed_per_second", rate.failed_per_second},
+          {"p50_ms", rate.p50_ms},
+          {"p99_ms", rate.p99_ms}};
+}
+
+Json to_json(const TopFrame& frame) {
+  Json nodes = Json::array();
   for (const TopFrame::Node& node : frame.nodes) {
-    value["nodes"].push_back(with_rate({{"node", node.id.value()},
-                                        {"state", node.state},
-                                        {"pending", json_number(node.pending)},
-                                        {"leads", node.leads},
-                                        {"hints", json_number(node.hints)},
-                                        {"resident_bytes", json_number(node.resident_bytes)},
-                                        {"free_bytes", json_number(node.free_bytes)}},
-                                       node.requests));
+    Json entry = {{"node", node.id.value()},
+                  {"state", node.state},
+                  {"pending", json_number(node.pending)},
+                  {"leads", node.leads},
+                  {"hints", json_number(node.hints)},
+                  {"resident_bytes", json_number(node.resident_bytes)},
+                  {"free_bytes", json_number(node.free_bytes)}};
+    nodes.push(entry.set_all(to_json(node.requests)));
   }
-  for (const auto& [kind, rate] : frame.kinds)
-    value["requests"].push_back(with_rate(
-        {{"verb", rift::name_of(kind.verb)}, {"mode", to_string(kind.mode)}, {"level", to_string(kind.level)}}, rate));
-  return value.dump() + "\n";
+  Json requests = Json::array();
+  for (const auto& [kind, rate] : frame.kinds) {
+    Json entry = {{"verb", rift::name_of(kind.verb)}, {"mode", to_string(kind.mode)}, {"level", to_string(kind.level)}};
+    requests.push(entry.set_all(to_json(rate)));
+  }
+  return {{"schema", "rift.top/1"}, {"nodes", nodes}, {"requests", requests}};
 }
 
 // On a terminal, it draws over the last picture. So Ctrl-C leaves nothing to restore.
@@ -98,10 +95,10 @@ std::string frame_text(const TopFrame& frame) {
   return is_live ? text + "\x1b[J" : text;
 }
 
-Exit run_top(const Context& context, const TopOptions& options) {
+Output run_top(const TopOptions& options, const Console& console) {
   const auto endpoints = endpoints_of(options.target);
   const auto catalog = endpoints ? admin::Members(*endpoints).catalog() : Failed(endpoints.error());
-  if (!catalog) return show_connect_error(context, options.target, catalog.error());
+  if (!catalog) return connect_refusal(options.target, catalog.error());
   const std::uint32_t frames = options.frames == 0 && !is_terminal(STDOUT_FILENO) ? 1 : options.frames;
   StatusPoller poller(*catalog);
   Time looked_at = steady_now();
@@ -111,9 +108,8 @@ Exit run_top(const Context& context, const TopOptions& options) {
     const Time now = steady_now();
     Statuses after = poller.look();
     const TopFrame frame = frame_between(before, after, now - std::exchange(looked_at, now));
-    if (const auto printed = print_now(context.format == Format::json ? frame_json(frame) : frame_text(frame));
-        !printed)
-      return lost_output(printed.error().detail);
+    const auto printed = console.print_now(Output(to_json(frame)).text(frame_text(frame)));
+    if (!printed) return lost_output(printed.error().detail);
     before = std::move(after);
   }
   return Exit::done;
@@ -121,15 +117,19 @@ Exit run_top(const Context& context, const TopOptions& options) {
 
 }  // namespace
 
-void add_top(CLI::App& app, Context& context) {
-  const auto options = std::make_shared<TopOptions>();
-  CLI::App* verb = app.add_subcommand("top", "Show live request rates, latencies and queues of all nodes");
-  verb->footer("Example:  rift top");
-  add_survey_target(*verb, options->target);
-  add_format(*verb, context);
-  add_number(*verb, "--frames", options->frames,
-             "Exit after this many one-second updates; 0 means until Ctrl-C on a terminal, and one update otherwise");
-  verb->callback([&context, options] { context.exit = run_top(context, *options); });
+Command top_command() {
+  Command command({.name = "top",
+                   .group = HelpGroup::diagnose,
+                   .position = 30,
+                   .summary = "Show live request rates, latencies and queues of all nodes",
+                   .example = "rift top"});
+  auto& options = command.runs(run_top);
+  add_survey_target(command, options.target);
+  command.add_format();
+  command.add_exact(
+      "--frames", options.frames,
+      "Exit after this many one-second updates; 0 means until Ctrl-C on a terminal, and one update otherwise");
+  return command;
 }
 
 }  // namespace rift::cli

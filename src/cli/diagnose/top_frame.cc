@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <numeric>
+#include <sstream>
 
 #include <fmt/format.h>
+
+#include "table/table.h"
 
 namespace rift::cli {
 namespace {
@@ -63,10 +66,53 @@ std::string compact_number(double number) {
   return fmt::format("{:.0f}T", number);
 }
 
-std::string rate_cells(const RequestRate& rate) {
-  if (rate.per_second == 0) return fmt::format("{:>6} {:>6} {:>8} {:>8}", 0, 0, "-", "-");
-  return fmt::format("{:>6} {:>6} {:>8.2f} {:>8.2f}", compact_number(rate.per_second),
-                     compact_number(rate.failed_per_second), rate.p50_ms, rate.p99_ms);
+void add_rate_columns(table::Table& rates) {
+  constexpr auto right = table::Align::right;
+  rates.columns.insert(rates.columns.end(),
+                       {{"req/s", 6, right}, {"fail/s", 6, right}, {"p50 ms", 8, right}, {"p99 ms", 8, right}});
+}
+
+void add_rate_cells(table::Cells& cells, const RequestRate& rate) {
+  cells.insert(cells.end(), {compact_number(rate.per_second), compact_number(rate.failed_per_second)});
+  for (const double ms : {rate.p50_ms, rate.p99_ms})
+    cells.emplace_back(rate.per_second == 0 ? "-" : fmt::format("{:.2f}", ms));
+}
+
+std::string node_rates_text(const TopFrame& frame) {
+  table::Table rates{.columns = {{"node", 4}, {"state", 9}}};
+  add_rate_columns(rates);
+  for (const char* head : {"queue", "leads", "hints"}) rates.columns.push_back({head, 5, table::Align::right});
+  for (const char* head : {"memory", "free"}) rates.columns.push_back({head, 6, table::Align::right});
+  const auto number = [](std::uint64_t value) { return compact_number(static_cast<double>(value)); };
+  for (const TopFrame::Node& node : frame.nodes) {
+    table::Cells cells = {to_string(node.id), node.state};
+    if (node.state != "down") {
+      add_rate_cells(cells, node.requests);
+      cells.insert(cells.end(), {number(node.pending), number(node.leads), number(node.hints),
+                                 number(node.resident_bytes) + "B", number(node.free_bytes) + "B"});
+    }
+    rates.add(std::move(cells));
+  }
+  return table::terminal(rates);
+}
+
+std::string kind_rates_text(const TopFrame& frame) {
+  if (frame.kinds.empty()) return "no requests\n";
+  table::Table rates{
+      .columns = {{"operation", 10}, {"mode", 4}, {.head = "level", .width = 9, .fit = table::Fit::grow}},
+      .is_trimmed = true};
+  add_rate_columns(rates);
+  rates.columns.emplace_back();  // the bar
+  double busiest = 0;
+  for (const auto& [kind, rate] : frame.kinds) {
+    busiest = std::max(busiest, rate.per_second);
+    const auto bar = static_cast<std::size_t>(std::max(1.0, 20 * rate.per_second / busiest));
+    table::Cells cells = {rift::name_of(kind.verb), to_string(kind.mode), to_string(kind.level)};
+    add_rate_cells(cells, rate);
+    cells.emplace_back(std::string(bar, '#'));
+    rates.add(std::move(cells));
+  }
+  return table::terminal(rates);
 }
 
 }  // namespace
@@ -94,29 +140,9 @@ TopFrame frame_between(const Statuses& before, const Statuses& after, Duration t
 }
 
 std::vector<std::string> frame_lines(const TopFrame& frame, std::size_t rows) {
-  const std::string rate_head = fmt::format("{:>6} {:>6} {:>8} {:>8}", "req/s", "fail/s", "p50 ms", "p99 ms");
-  std::vector lines = {fmt::format("{:<4} {:<9} {} {:>5} {:>5} {:>5} {:>6} {:>6}", "node", "state", rate_head, "queue",
-                                   "leads", "hints", "memory", "free")};
-  const auto number = [](std::uint64_t value) { return compact_number(static_cast<double>(value)); };
-  for (const TopFrame::Node& node : frame.nodes) {
-    lines.push_back(fmt::format("{:<4} {:<9}", to_string(node.id), node.state));
-    if (node.state == "down") continue;
-    lines.back() +=
-        fmt::format(" {} {:>5} {:>5} {:>5} {:>5}B {:>5}B", rate_cells(node.requests), number(node.pending),
-                    number(node.leads), number(node.hints), number(node.resident_bytes), number(node.free_bytes));
-  }
-  std::size_t width = 9;
-  for (const auto& [kind, rate] : frame.kinds) width = std::max(width, to_string(kind.level).size());
-  lines.insert(lines.end(), {"", frame.kinds.empty() ? "no requests"
-                                                     : fmt::format("{:<10} {:<4} {:<{}} {}", "operation", "mode",
-                                                                   "level", width, rate_head)});
-  double busiest = 0;
-  for (const auto& [kind, rate] : frame.kinds) {
-    busiest = std::max(busiest, rate.per_second);
-    const auto bar = static_cast<std::size_t>(std::max(1.0, 20 * rate.per_second / busiest));
-    lines.push_back(fmt::format("{:<10} {:<4} {:<{}} {} {}", rift::name_of(kind.verb), to_string(kind.mode),
-                                to_string(kind.level), width, rate_cells(rate), std::string(bar, '#')));
-  }
+  std::istringstream text(node_rates_text(frame) + "\n" + kind_rates_text(frame));
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(text, line);) lines.push_back(line);
   if (lines.size() <= rows) return lines;
   const std::size_t hidden = lines.size() - rows + 1;
   lines.resize(rows - 1);

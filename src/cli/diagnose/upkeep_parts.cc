@@ -1,52 +1,40 @@
 #include "cli/diagnose/upkeep_parts.h"
 
-#include <chrono>
-
-#include <fmt/core.h>
-#include <nlohmann/json.hpp>
-
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
-#include "cli/common/output.h"
+#include "cli/diagnose/report_parts.h"
 #include "cli/local/supervise.h"
 
 namespace rift::cli {
-namespace {
 
-using json = nlohmann::ordered_json;
-
-}  // namespace
-
-Result<admin::Survey> survey_for(const UpkeepOptions& options) {
-  const auto endpoints = TRY(endpoints_of(options.target));
+Result<admin::Survey> survey_for(const Target& target, const std::string& keyspace) {
+  const auto endpoints = TRY(endpoints_of(target));
   admin::Survey survey = TRY(admin::Members(await_fresh_view(endpoints)).survey());
-  if (!options.keyspace.empty() && survey.catalog.find(options.keyspace) == nullptr)
-    return rift::fail(Code::unknown_keyspace, "there is no keyspace '" + options.keyspace + "'");
+  if (!keyspace.empty()) TRY(keyspace_in(survey.catalog, keyspace));
   return survey;
 }
 
-Exit show_upkeep_error(const Context& context, const UpkeepOptions& options, const Error& error) {
+Output upkeep_refusal(const Target& target, const Error& error) {
   const bool is_unreachable = error.code == Code::unreachable;
-  return show_error(
-      context.format, error,
-      is_unreachable ? unreachable_hint(options.target, error) : "rift keyspace ls" + options.target.flag());
+  return refusal(error, is_unreachable ? unreachable_hint(target, error) : "rift keyspace ls" + target.flag());
 }
 
-json json_staleness(const admin::Staleness& staleness) {
-  json value = {{"sampled", json_number(staleness.sampled)},
-                {"unchecked", json_number(staleness.unchecked)},
-                {"stale", json_number(staleness.stale)},
-                {"by_age", json::array()},
-                {"by_versions", json::array()}};
+Json json_staleness(const admin::Staleness& staleness) {
+  Json by_age = Json::array();
   for (std::size_t i = 0; i < staleness.by_age.size(); ++i) {
-    const json bound = i + 1 == staleness.by_age.size() ? json() : json(to_milliseconds(stale_ages[i].most));
-    value["by_age"].push_back({{"up_to_ms", bound}, {"reads", json_number(staleness.by_age[i])}});
+    const Json bound = i + 1 == staleness.by_age.size() ? Json() : Json(to_milliseconds(stale_ages[i].most));
+    by_age.push({{"up_to_ms", bound}, {"reads", json_number(staleness.by_age[i])}});
   }
+  Json by_versions = Json::array();
   for (std::size_t i = 0; i < staleness.by_versions.size(); ++i) {
-    const json bound = i + 1 == staleness.by_versions.size() ? json() : json(stale_versions[i].most);
-    value["by_versions"].push_back({{"up_to", bound}, {"reads", json_number(staleness.by_versions[i])}});
+    const Json bound = i + 1 == staleness.by_versions.size() ? Json() : Json(stale_versions[i].most);
+    by_versions.push({{"up_to", bound}, {"reads", json_number(staleness.by_versions[i])}});
   }
-  return value;
+  return {{"sampled", json_number(staleness.sampled)},
+          {"unchecked", json_number(staleness.unchecked)},
+          {"stale", json_number(staleness.stale)},
+          {"by_age", by_age},
+          {"by_versions", by_versions}};
 }
 
 }  // namespace rift::cli

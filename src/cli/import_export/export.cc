@@ -1,24 +1,23 @@
 // `rift export`: writes a keyspace as JSON Lines or CSV, in the form that `rift import` reads.
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
 #include "backup/cut.h"
 #include "backup/remote_nodes.h"
 #include "base/durable_file.h"
 #include "base/node_list.h"
+#include "base/printable.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "base/utf8.h"
 #include "base/wall.h"
-#include "chaos/report/words.h"
-#include "cli/common/empty_word.h"
-#include "cli/common/json_parts.h"
-#include "cli/common/printed.h"
+#include "cli/command/command.h"
+#include "cli/command/streams.h"
+#include "cli/common/flags.h"
 #include "cli/common/target.h"
 #include "cli/common/ticker.h"
 #include "cli/data/data_hints.h"
 #include "cli/data/paged_calls.h"
+#include "cli/import_export/json_member.h"
 
 namespace rift::cli {
 namespace {
@@ -33,15 +32,6 @@ struct ExportOptions {
   bool has_mark = false;
   std::string limit = "20s";
 };
-
-std::string json_line(const Item& item, const Bytes& value, const std::string& ttl) {
-  nlohmann::ordered_json line;
-  put_bytes(line, "key", item.key);
-  put_bytes(line, "value", value);
-  if (!item.rows.empty()) put_bytes(line, "rift_rows", item.rows);
-  if (!ttl.empty()) line["ttl"] = ttl;
-  return line.dump() + "\n";
-}
 
 std::string csv_cell(ByteView text) {
   if (text.find_first_of(",;\t\"\r\n#") == text.npos) return std::string(text);
@@ -83,8 +73,13 @@ class Exporter {
     if (record.expiry != WallTime() && left <= left.zero()) return {};
     const std::string ttl = record.expiry == WallTime() ? "" : fmt::format("{}ms", left.count());
     if (!backup::continues_key(record)) ++keys_;
-    for (const Bytes& value : backup::values_of(record))
-      buffer_ += is_csv_ ? TRY(csv_line(record.item.key, value, ttl)) : json_line(record.item, value, ttl);
+    for (const Bytes& value : backup::values_of(record)) {
+      if (is_csv_) {
+        TRY(add_csv_line(record.item.key, value, ttl));
+      } else {
+        add_json_line(record.item, value, ttl);
+      }
+    }
     return buffer_.size() < export_buffer_bytes ? Result<void>() : flush();
   }
 
@@ -98,19 +93,27 @@ class Exporter {
   std::uint64_t keys() const { return keys_; }
 
  private:
-  Result<std::string> csv_line(const Bytes& key, const Bytes& value, const std::string& ttl) {
+  void add_json_line(const Item& item, const Bytes& value, const std::string& ttl) {
+    append_json_member(buffer_ += '{', "key", item.key);
+    append_json_member(buffer_ += ',', "value", value);
+    if (!item.rows.empty()) append_json_member(buffer_ += ',', "rift_rows", item.rows);
+    if (!ttl.empty()) append_json_member(buffer_ += ',', "ttl", ttl);
+    buffer_ += "}\n";
+  }
+  Result<void> add_csv_line(const Bytes& key, const Bytes& value, const std::string& ttl) {
     for (const ByteView cell : {key.view(), value.view()}) {
       if (!is_utf8(cell) || cell.find('\0') != cell.npos)
         return rift::fail(Code::invalid,
                           fmt::format("the key '{}' or its value is binary, which CSV cannot hold; use --format jsonl",
-                                      chaos::report::printable(key, 64)));
+                                      printable(key, 64)));
       if (may_be_formula(cell)) ++formulas_;
     }
-    return fmt::format("{},{},{}\r\n", csv_cell(key), csv_cell(value), ttl);
+    buffer_ += fmt::format("{},{},{}\r\n", csv_cell(key), csv_cell(value), ttl);
+    return {};
   }
   Result<void> flush() {
     const std::string text = std::exchange(buffer_, {});
-    return file_ ? file_->append(text) : print_now(text);
+    return file_ ? file_->append(text) : put_out_now(text);
   }
 
   bool is_csv_ = false;
@@ -161,35 +164,38 @@ Result<std::uint64_t> export_keyspace(Client& client, const ExportOptions& optio
   return exporter.keys();
 }
 
-Exit run_export(const Context& context, const ExportOptions& options) {
+// Standard output may carry the rows, so all messages go to stderr.
+Output run_export(const ExportOptions& options, const Console&) {
   const auto client = connect(options.target);
-  if (!client) return show_connect_error(context, options.target, client.error());
+  if (!client) return connect_refusal(options.target, client.error());
   const auto keys = export_keyspace(**client, options);
+  Output output(keys ? Exit::done : Exit::not_done);
   if (!keys) {
-    tell("NOT DONE   {}\n  why   {}\n", to_string(keys.error().code), keys.error().detail);
-    if (may_be_timeout(keys.error())) tell("  try   {}\n", step_deadline_hint);
-    return Exit::not_done;
+    output.note("NOT DONE   {}\n  why   {}", to_string(keys.error().code), keys.error().detail);
+    if (may_be_timeout(keys.error())) output.note("  try   {}", step_deadline_hint);
+  } else if (options.path != "-") {
+    output.note("{} of {} written to {}", counted(*keys, "key"), options.keyspace, options.path);
   }
-  if (options.path != "-") tell("{} of {} written to {}\n", counted(*keys, "key"), options.keyspace, options.path);
-  return Exit::done;
+  return output;
 }
 
 }  // namespace
 
-void add_export(CLI::App& app, Context& context) {
-  const auto options = std::make_shared<ExportOptions>();
-  CLI::App* verb = app.add_subcommand("export", "Export a keyspace as JSON Lines or CSV");
-  verb->footer("Example:  rift export --ks bank --file bank.csv");
-  verb->add_option("--ks", options->keyspace, "Keyspace")->required();
-  add_target(*verb, options->target);
-  refuse_empty(verb->add_option("--file", options->path, "Output file; - is standard output")->capture_default_str(),
-               "stdout");
-  verb->add_option("--format", options->format,
-                   "File format (default: csv if the file name ends in .csv, otherwise jsonl)")
-      ->check(CLI::IsMember({"jsonl", "csv"}));
-  verb->add_option("--limit", options->limit, "Longest wait for open transactions")->capture_default_str();
-  verb->add_flag("--bom", options->has_mark, "Write a byte order mark, so that Excel recognizes UTF-8");
-  verb->callback([&context, options] { context.exit = run_export(context, *options); });
+Command export_command() {
+  Command command({.name = "export",
+                   .group = HelpGroup::data,
+                   .position = 180,
+                   .summary = "Export a keyspace as JSON Lines or CSV",
+                   .example = "rift export --ks bank --file bank.csv"});
+  auto& options = command.runs(run_export);
+  add_keyspace(command, options.keyspace);
+  add_target(command, options.target);
+  command.add("--file", options.path, "Output file; - is standard output").shows_default().not_empty("stdout");
+  command.add("--format", options.format, "File format (default: csv if the file name ends in .csv, otherwise jsonl)")
+      .one_of({"jsonl", "csv"});
+  command.add("--limit", options.limit, "Longest wait for open transactions").shows_default();
+  command.add("--bom", options.has_mark, "Write a byte order mark, so that Excel recognizes UTF-8");
+  return command;
 }
 
 }  // namespace rift::cli

@@ -1,13 +1,12 @@
 // `rift mput` and `rift import`: put many keys, each independently of the others.
-#include <unistd.h>
-
 #include <chrono>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
 
-#include "cli/commands.h"
-#include "cli/common/empty_word.h"
+#include "base/units.h"
+#include "cli/command/command.h"
+#include "cli/command/streams.h"
+#include "cli/common/flags.h"
 #include "cli/common/target.h"
 #include "cli/common/text_options.h"
 #include "cli/data/data_hints.h"
@@ -27,6 +26,8 @@ struct MputOptions {
   TextOptions file;
   std::string file_format;
   PairLayout layout;
+  bool has_header = false;
+  bool has_no_header = false;
   std::vector<std::string> pairs;
   bool is_import = false;
 };
@@ -51,6 +52,7 @@ class PairSource {
   static Result<PairSource> create(const MputOptions& options) {
     PairSource source;
     PairLayout layout = options.layout;
+    if (options.has_header || options.has_no_header) layout.has_header = options.has_header;
     layout.only_warns = !options.is_import;  // mput has always stored such rows
     if (!options.file.path.empty()) source.file_ = TRY(PairFile::open(options.file, options.file_format, layout));
     for (const std::string& text : options.pairs) source.pairs_.push_back(TRY(pair_of(text, options.file.is_exact)));
@@ -110,116 +112,113 @@ class PairSource {
   std::uint64_t size_ = 0;
 };
 
-Exit put_all(const Context& context, const MputOptions& options, PairSource& source, const CallOptions& call) {
+Result<CallOptions> mput_call_of(const MputOptions& options) {
+  CallOptions call;
+  call.level = TRY(level_of(options.level));
+  if (!options.ttl.empty()) call.ttl = TRY(parse_duration(options.ttl));
+  return call;
+}
+
+Output run_mput(const MputOptions& options, const Console& console) {
+  const auto call = mput_call_of(options);
+  if (!call) return usage_error(call.error());
+  auto opened = PairSource::create(options);
+  if (!opened) return usage_error(opened.error());
+  PairSource& source = *opened;
   const auto client = connect(options.target);
-  if (!client) return show_connect_error(context, options.target, client.error());
+  if (!client) return connect_refusal(options.target, client.error());
   const auto catalog = (*client)->catalog();
   const topology::Keyspace* keyspace = catalog->find(options.keyspace);
   const topology::Merge policy = keyspace != nullptr ? keyspace->merge : topology::Merge::lww;
   const topology::Merge merge = options.is_import ? policy : topology::Merge::lww;
   if (keyspace == nullptr && source.size() == 0)
-    return show_error(context.format,
-                      {Code::unknown_keyspace, fmt::format("there is no keyspace '{}'", options.keyspace)});
+    return refusal({Code::unknown_keyspace, fmt::format("there is no keyspace '{}'", options.keyspace)});
   if (options.is_import) source.check_for(merge);
   const auto repeats = source.survey(policy);
-  if (!repeats)
-    return show_error(context.format, repeats.error(), "correct the file and import it again; nothing was written");
+  if (!repeats) return refusal(repeats.error(), "correct the file and import it again; nothing was written");
   for (const std::string& remark : source.file() ? source.file()->remarks() : std::vector<std::string>())
     tell("{}\n", remark);
   const auto start = std::chrono::steady_clock::now();
-  MputReport report(context.format);
+  MputReport report(console);
   MputLoad load(**client,
                 {.target = options.target,
                  .keyspace = options.keyspace,
-                 .call = call,
+                 .call = *call,
                  .keys = source.size(),
-                 .is_watched = context.format == Format::text && is_terminal(STDERR_FILENO),
+                 .is_watched = console.shows_progress(),
                  .merge = merge},
                 report);
   const auto read = source.for_each([&](Pair pair) { load.add(std::move(pair)); });
   load.put();
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - start;
-  const Exit exit = report.end({.keyspace = options.keyspace,
-                                .seconds = took.count(),
-                                .lines = source.file() ? source.file()->lines() : 0,
-                                .summary = source.file() ? source.file()->summary() : "",
-                                .repeats = *repeats});
-  if (merge == topology::Merge::counter && (exit != Exit::done || !read))
-    tell("Do not repeat the whole import: the rows that succeeded would be added to the counters twice.\n");
-  if (read) return exit;
-  tell("the file changed while it was being read, so the remaining rows were not written: {}\n", read.error().detail);
-  return exit == Exit::done ? Exit::not_done : exit;
+  Output output = report.end({.keyspace = options.keyspace,
+                              .seconds = took.count(),
+                              .lines = source.file() ? source.file()->lines() : 0,
+                              .summary = source.file() ? source.file()->summary() : "",
+                              .repeats = *repeats});
+  if (!read && output.exit == Exit::done) output.exit = Exit::not_done;
+  if (merge == topology::Merge::counter && output.exit != Exit::done)
+    output.warn("Do not repeat the whole import: the rows that succeeded would be added to the counters twice.");
+  if (!read)
+    output.warn("the file changed while it was being read, so the remaining rows were not written: {}",
+                read.error().detail);
+  return output;
 }
 
-Exit mput(const Context& context, const MputOptions& options) {
-  CallOptions call;
-  auto source = [&]() -> Result<PairSource> {
-    call.level = TRY(level_of(options.level));
-    if (!options.ttl.empty()) call.ttl = TRY(parse_duration(options.ttl));
-    return PairSource::create(options);
-  }();
-  if (!source) {
-    show_error(context.format, source.error());
-    return Exit::usage;
-  }
-  return put_all(context, options, *source, call);
+void add_layout_flags(Command& command, MputOptions& options) {
+  const auto add = [&command](const char* name, auto& value, const char* help) -> Flag& {
+    return command.add(name, value, help).needs("--file");
+  };
+  add("--format", options.file_format,
+      "File format: pairs (KEY=VALUE), csv, tsv or jsonl (default: detect from the file name)")
+      .one_of({"pairs", "csv", "tsv", "jsonl"});
+  add("--header", options.has_header, "Treat the first row as column names");
+  add("--no-header", options.has_no_header, "Treat the first row as data").excludes("--header");
+  add("--key", options.layout.key,
+      "Column or JSON field that holds the keys: a name, a column number starting at 1, or a path such as user.id")
+      .not_empty("the column named 'key'");
+  add("--value", options.layout.value, "Column or JSON field that holds the values")
+      .not_empty("the column named 'value'");
+  add("--whole", options.layout.is_whole, "Store each whole JSON object as the value of its key").excludes("--value");
 }
 
-void add_loading_options(CLI::App& command, Context& context, const std::shared_ptr<MputOptions>& options) {
-  command.add_option("--ks", options->keyspace, "Keyspace")->required();
-  add_target(command, options->target);
-  add_format(command, context);
-  add_text_options(command, options->file, "Input file with one key and value per line; - is standard input");
-  command
-      .add_option("--format", options->file_format,
-                  "File format: pairs (KEY=VALUE), csv, tsv or jsonl (default: detect from the file name)")
-      ->check(CLI::IsMember({"pairs", "csv", "tsv", "jsonl"}))
-      ->needs("--file");
-  PairLayout& layout = options->layout;
-  CLI::Option* header =
-      command
-          .add_flag_callback(
-              "--header", [&layout] { layout.has_header = true; }, "Treat the first row as column names")
-          ->needs("--file");
-  command
-      .add_flag_callback(
-          "--no-header", [&layout] { layout.has_header = false; }, "Treat the first row as data")
-      ->needs("--file")
-      ->excludes(header);
-  refuse_empty(command
-                   .add_option("--key", layout.key,
-                               "Column or JSON field that holds the keys: a name, a column number starting at 1, or a "
-                               "path such as user.id")
-                   ->needs("--file"),
-               "the column named 'key'");
-  refuse_empty(
-      command.add_option("--value", layout.value, "Column or JSON field that holds the values")->needs("--file"),
-      "the column named 'value'");
-  command.add_flag("--whole", layout.is_whole, "Store each whole JSON object as the value of its key")
-      ->needs("--file")
-      ->excludes("--value");
-  command.add_option("--ttl", options->ttl, "Expire the keys after this time: 10s, 5m");
-  command.add_option("-c,--level", options->level,
-                     "Consistency level: one, majority (or quorum), all or, in ap keyspaces, local_majority, "
-                     "each_majority or any (default: the keyspace's)");
-  command.callback([&context, options] { context.exit = mput(context, *options); });
+void add_loading_flags(Command& command, MputOptions& options) {
+  add_keyspace(command, options.keyspace);
+  add_request_target(command, options.target, options.keyspace);
+  command.add_format();
+  add_text_options(command, options.file, "Input file with one key and value per line; - is standard input");
+  add_layout_flags(command, options);
+  add_ttl(command, options.ttl, "Expire the keys after this time: 10s, 5m");
+  add_level(command, options.level,
+            "Consistency level: one, majority (or quorum), all or, in ap keyspaces, local_majority, "
+            "each_majority or any (default: the keyspace's)");
 }
 
 }  // namespace
 
-void add_mput(CLI::App& app, Context& context) {
-  const auto put = std::make_shared<MputOptions>();
-  CLI::App* command = app.add_subcommand("mput", "Write several keys; not atomic, so some writes may fail");
-  command->footer("Example:  rift mput --ks carts a=1 b=2   |   rift mput --ks carts --file stock.csv");
-  add_loading_options(*command, context, put);
-  command->add_option("pairs", put->pairs, "KEY=VALUE");
+Command mput_command() {
+  Command command({.name = "mput",
+                   .group = HelpGroup::data,
+                   .position = 70,
+                   .summary = "Write several keys; not atomic, so some writes may fail",
+                   .example = "rift mput --ks carts a=1 b=2   |   rift mput --ks carts --file stock.csv"});
+  auto& options = command.runs(run_mput);
+  add_loading_flags(command, options);
+  command.add("pairs", options.pairs, "KEY=VALUE");
+  return command;
+}
 
-  const auto imported = std::make_shared<MputOptions>();
-  imported->is_import = true;
-  command = app.add_subcommand("import", "Import a CSV or JSON Lines file; adds to existing sets and counters");
-  command->footer("Example:  rift import --ks bank --file bank.csv");
-  add_loading_options(*command, context, imported);
-  command->get_option("--file")->required();
+Command import_command() {
+  Command command({.name = "import",
+                   .group = HelpGroup::data,
+                   .position = 170,
+                   .summary = "Import a CSV or JSON Lines file; adds to existing sets and counters",
+                   .example = "rift import --ks bank --file bank.csv"});
+  auto& options = command.runs(run_mput);
+  options.is_import = true;
+  add_loading_flags(command, options);
+  command.flag("--file").required();
+  return command;
 }
 
 }  // namespace rift::cli

@@ -5,8 +5,9 @@
 
 #include <fmt/core.h>
 
+#include "base/printable.h"
 #include "base/text.h"
-#include "chaos/report/words.h"
+#include "cli/command/streams.h"
 #include "cli/import_export/csv_row.h"
 
 namespace rift::cli {
@@ -52,7 +53,7 @@ Result<void> check_for_import(const Pair& pair, topology::Merge merge) {
                       "keyspaces of siblings, sets or counters do not support a TTL; remove the ttl from this row");
   if (merge != topology::Merge::counter || increment_in(pair.value)) return {};
   return rift::fail(Code::invalid, fmt::format("a counter needs an integer in plain digits, such as 1500, not '{}'",
-                                               chaos::report::printable(pair.value, 64)));
+                                               printable(pair.value, 64)));
 }
 
 MputLoad::MputLoad(Client& client, Options options, MputReport& report)

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "cli/commands.h"
+#include "cli/command/console.h"
 #include "cli/import_export/repeated_keys.h"
 #include "client/client.h"
 
@@ -11,7 +11,7 @@ namespace rift::cli {
 
 class MputReport {
  public:
-  explicit MputReport(Format format) : format_(format) {}
+  explicit MputReport(Console console) : console_(console) {}
 
   // Counts the answer. In text format, prints the first failed keys at once, and an unknown
   // keyspace only once.
@@ -25,14 +25,14 @@ class MputReport {
     std::string summary;      // PairFile::summary()
     Repeats repeats{};
   };
-  // Prints the totals and returns the exit code.
-  Exit end(const RunInfo& run) const;
+  // The totals and the exit code.
+  Output end(const RunInfo& run) const;
 
  private:
   void add_json(const std::string& key, const Answer& answer);
-  void show_text(const RunInfo& run) const;
+  void add_totals(Output& output, const RunInfo& run) const;
 
-  Format format_;
+  Console console_;
   std::uint64_t done_ = 0;
   std::uint64_t not_done_ = 0;
   std::uint64_t unknown_ = 0;

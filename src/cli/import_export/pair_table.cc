@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "cli/commands.h"
+#include "base/units.h"
 
 namespace rift::cli {
 namespace {

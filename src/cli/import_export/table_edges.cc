@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/printable.h"
 #include "base/text.h"
-#include "chaos/report/words.h"
 #include "cli/import_export/csv_row.h"
 
 namespace rift::cli {
@@ -34,7 +34,6 @@ std::optional<double> number_in_cell(std::string_view cell) {
 }  // namespace
 
 TableEdges::Doubt TableEdges::Row::doubt(bool is_likely) const {
-  using chaos::report::printable;
   return {.is_likely = is_likely,
           .line = line,
           .row = fmt::format("'{}', '{}'", printable(key, shown_cell_bytes), printable(value, shown_cell_bytes))};

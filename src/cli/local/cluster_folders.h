@@ -3,11 +3,7 @@
 
 #include <string>
 
-#include "cli/commands.h"
-
 namespace rift::cli {
-
-void add_cluster_folders(CLI::App& cluster, Context& context);
 
 // The flags that choose the running clusters other than that in `dir`, such as "--name class, --dir
 // /tmp/x". Empty if there are none.

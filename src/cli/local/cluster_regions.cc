@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 #include "chaos/live/local_cluster.h"
-#include "cli/common/output.h"
 #include "client/admin.h"
 
 namespace rift::cli {
@@ -41,12 +42,12 @@ Result<void> create_regional_keyspaces(const std::string& endpoint, const chaos:
   return {};
 }
 
-void print_geography(const std::string& dir) {
+std::string geography_text(const std::string& dir) {
   const auto geography = chaos::live::geography_of(cluster::read_plan(dir).value_or(cluster::Plan()));
-  if (geography.empty()) return;
-  write_out("regions  {}\n", chaos::experiment::describe_regions(geography));
-  if (geography.regions.size() > 1)
-    write_out("         round trips: {}\n", chaos::experiment::describe_round_trips(geography));
+  if (geography.empty()) return {};
+  const std::string regions = fmt::format("regions  {}\n", chaos::experiment::describe_regions(geography));
+  if (geography.regions.size() == 1) return regions;
+  return regions + fmt::format("         round trips: {}\n", chaos::experiment::describe_round_trips(geography));
 }
 
 }  // namespace rift::cli

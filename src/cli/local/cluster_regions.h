@@ -11,7 +11,7 @@ namespace rift::cli {
 Result<chaos::fault::Geography> wanted_geography(chaos::experiment::RegionOptions options, const std::string& dir);
 // Creates a cp and an ap keyspace that suit the regions.
 Result<void> create_regional_keyspaces(const std::string& endpoint, const chaos::fault::Geography& geography);
-// Prints the regions of the cluster in `dir`, if it has any.
-void print_geography(const std::string& dir);
+// Lines about the regions of the cluster in `dir`. Empty if it has none.
+std::string geography_text(const std::string& dir);
 
 }  // namespace rift::cli

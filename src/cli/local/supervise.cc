@@ -9,9 +9,7 @@
 #include <chrono>
 #include <cstdio>
 
-#include <fmt/core.h>
-#include <nlohmann/json.hpp>
-
+#include "cli/command/json.h"
 #include "cli/common/target.h"
 #include "cli/local/cluster_folders.h"
 #include "cluster/control.h"
@@ -50,25 +48,23 @@ Code code_named(const std::string& name) {
 }
 
 Result<std::string> ask_supervisor(const std::string& dir, const SupervisorRequest& request) {
-  nlohmann::json fields = {{"do", request.verb}};
-  for (const auto& [name, value] : request.fields) fields[name] = value;
-  for (const auto& [name, value] : request.numbers) fields[name] = value;
-  for (const auto& name : request.flags) fields[name] = true;
-  const std::string answer = TRY(cluster::control_call(
-      cluster::control_path(dir), fields.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), answer_limit));
-  const nlohmann::json value = nlohmann::json::parse(answer, nullptr, false);
+  Json fields = Json::object().set("do", request.verb);
+  for (const auto& [name, value] : request.fields) fields.set(name, value);
+  for (const auto& [name, value] : request.numbers) fields.set(name, value);
+  for (const auto& name : request.flags) fields.set(name, true);
+  const std::string answer = TRY(cluster::control_call(cluster::control_path(dir), fields.dump(), answer_limit));
+  const Json value = Json::parse(answer);
   if (!value.is_object()) return rift::fail(Code::corruption, "the supervisor's response is not a JSON object");
-  if (value.value("ok", false)) return answer;
-  return rift::fail(code_named(value.value("code", "")), value.value("why", ""));
+  if (value["ok"].is_true()) return answer;
+  return rift::fail(code_named(value["code"].text()), value["why"].text());
 }
 
 std::string restart_command_for(const ClusterChoice& cluster, const std::string& node) {
   const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
   if (!answer) return {};
-  const nlohmann::json value = nlohmann::json::parse(*answer, nullptr, false);
-  for (const nlohmann::json& report : value.value("nodes", nlohmann::json::array())) {
-    if (!report.is_object() || report.value("node", "") != node) continue;
-    const std::string state = report.value("state", "");
+  for (const Json& report : Json::parse(*answer)["nodes"].elements()) {
+    if (report["node"].text() != node) continue;
+    const std::string state = report["state"].text();
     if (state == "paused") return "rift cluster resume " + node + cluster.flag();
     if (state == "stopped") return "rift cluster restart " + node + cluster.flag();
   }
