@@ -99,11 +99,15 @@ rift_module(chaos_lab    COLD DIR chaos/lab
 rift_module(chaos_lab_host COLD DIR chaos/lab_host
                          DEPS client admin cluster rpc server chaos_load chaos_fault chaos_experiment chaos_live chaos_lab
                          PRIVATE nlohmann_json::nlohmann_json)
+rift_module(chaos_runner COLD DIR chaos/runner
+                         DEPS cluster chaos_check chaos_experiment chaos_live chaos_report chaos_run chaos_search chaos_storm
+                              chaos_stores)
+target_compile_definitions(rift_chaos_runner PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
 rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
                          data/read_text
                 DEPS rows table env topology kv access health caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
-                     chaos_lab chaos_lab_host chaos_search chaos_stores
+                     chaos_lab chaos_lab_host chaos_runner chaos_search chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)
 
 include(commands)     # the list of the commands of src/cli

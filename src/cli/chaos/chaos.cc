@@ -4,186 +4,115 @@
 
 #include <fstream>
 
-#include <fmt/core.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
-
 #include "chaos/experiment/built_in.h"
 #include "chaos/stores/plan.h"
-#include "cli/chaos/chaos_doctor.h"
-#include "cli/chaos/chaos_example.h"
-#include "cli/chaos/chaos_install.h"
-#include "cli/chaos/chaos_matrix.h"
-#include "cli/chaos/chaos_run.h"
-#include "cli/chaos/search_runs.h"
-#include "cli/common/empty_word.h"
+#include "cli/chaos/experiment_choice.h"
 #include "cli/common/progress.h"
 
 namespace rift::cli {
 namespace {
 
 namespace experiment = chaos::experiment;
-using json = nlohmann::ordered_json;
 
-// The built-in experiment that `new` copies.
-constexpr std::string_view start_of_a_file = "template";
+struct NewFileOptions {
+  std::string path;
+  std::string from = "template";  // a built-in experiment
+};
 
-Exit refuse(const Context& context, const Error& error) {
-  show_error(context.format, error, "rift chaos list   |   rift chaos new FILE");
-  return Exit::usage;
-}
+Output bad_experiment(const Error& error) { return usage_error(error, "rift chaos list   |   rift chaos new FILE"); }
 
-Exit list_experiments(const Context& context) {
-  json all = json::array();
+Output list_experiments(const NoOptions&, const Console&) {
+  Output output;
+  Json all = Json::array();
   for (const experiment::BuiltIn& one : experiment::built_ins()) {
     const std::string title = parse(one).title;
-    if (context.format == Format::text) write_out("{:<26} {}\n", one.name, title);
-    all.push_back({{"name", id_of(one)}, {"experiment", one.name}, {"title", title}, {"is_row", is_row(one)}});
+    output.line("{:<26} {}", one.name, title);
+    all.push({{"name", id_of(one)}, {"experiment", one.name}, {"title", title}, {"is_row", is_row(one)}});
   }
-  if (context.format == Format::json) {
-    write_out("{}\n", json({{"schema", "rift.chaos_list/1"}, {"experiments", std::move(all)}}).dump());
-  } else {
-    write_out("\nrun      {}\n", as_typed("rift chaos run last-tea"));
-    write_out("create   {}\n", as_typed("rift chaos new mine.toml"));
-  }
-  return Exit::done;
+  output.line("\nrun      {}", as_typed("rift chaos run last-tea"));
+  output.line("create   {}", as_typed("rift chaos new mine.toml"));
+  return output.json({{"schema", "rift.chaos_list/1"}, {"experiments", all}});
 }
 
-Exit show_experiment(const Context& context, const std::string& name) {
+Output show_experiment(const std::string& name, const Console&) {
   const auto found = experiment::find_experiment(name);
-  if (!found) return refuse(context, found.error());
-  write_out("{}", found->source);
-  return Exit::done;
+  if (!found) return bad_experiment(found.error());
+  return Output().text(found->source);
 }
 
-Exit explain(const Context& context, const ExperimentChoice& choice) {
+Output explain_experiment(const ExperimentChoice& choice, const Console&) {
   const auto found = choice.read();
-  if (!found) return refuse(context, found.error());
+  if (!found) return bad_experiment(found.error());
   const auto plans = chaos::stores::make_plans(*found);
-  if (!plans) return refuse(context, plans.error());
-  for (const auto& plan : *plans) write_out("{}{}", &plan == &plans->front() ? "" : "\n", chaos::stores::explain(plan));
-  return Exit::done;
+  if (!plans) return bad_experiment(plans.error());
+  Output output;
+  for (const auto& plan : *plans) output.text(&plan == &plans->front() ? "" : "\n").text(chaos::stores::explain(plan));
+  return output;
 }
 
-Exit make_new(const Context& context, const std::string& path, const std::string& from) {
-  const auto found = experiment::find_experiment(from);
-  if (!found) return refuse(context, found.error());
-  if (::access(path.c_str(), F_OK) == 0) {
-    show_error(context.format, {Code::already_exists, path + " already exists and was not overwritten"},
-               "rift chaos explain " + shell_word(path));
-    return Exit::usage;
-  }
+Output create_experiment_file(const NewFileOptions& options, const Console&) {
+  const std::string& path = options.path;
+  const std::string explain_line = "rift chaos explain " + shell_word(path);
+  const auto found = experiment::find_experiment(options.from);
+  if (!found) return bad_experiment(found.error());
+  if (::access(path.c_str(), F_OK) == 0)
+    return usage_error({Code::already_exists, path + " already exists and was not overwritten"}, explain_line);
   std::ofstream file(path, std::ios::trunc);
   file << found->source;
-  if (!file.flush()) return refuse(context, {Code::io, "cannot write " + path});
-  write_out("wrote {}\n", path);
-  write_out("next   {}   |   {}\n", as_typed("rift chaos explain " + shell_word(path)),
-            as_typed("rift chaos run " + shell_word(path)));
-  return Exit::done;
-}
-
-void add_strict(CLI::App& verb, bool& strict) {
-  verb.add_flag("--strict", strict, "For CI: INCONCLUSIVE and SKIPPED fail, with exit code 2 and in junit.xml");
-}
-
-void add_run(CLI::App& chaos, Context& context) {
-  auto options = std::make_shared<ChaosRunOptions>();
-  CLI::App* verb = chaos.add_subcommand("run", "Run an experiment, check its history and write a report");
-  add_experiment_choice(*verb, options->experiment);
-  verb->add_option("--on", options->on,
-                   "processes: real nodes on this machine; sim: the simulator; both: compare the two")
-      ->check(CLI::IsMember({"processes", "sim", "both"}))
-      ->capture_default_str();
-  CLI::Option* seed =
-      add_number(*verb, "--seed", options->seed, "Seed of all random choices (default: that of the file, or 1)");
-  verb->add_option("--repeat", options->repeat, "Run it with this many seeds")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
-  CLI::Option* out = verb->add_option("--out", options->out,
-                                      "Directory for the report: report.html, results.json, junit.xml, history.jsonl")
-                         ->capture_default_str();
-  refuse_empty(out, options->out);
-  verb->add_flag("--keep", options->keep, "Keep the nodes' data directories, for use with rift cluster up --dir");
-  verb->add_flag("--control", options->control,
-                 "Also run it without its faults, and show what the faults caused and what happens anyway");
-  add_strict(*verb, options->strict);
-  verb->footer(
-      "Example:  rift chaos run last-tea --on sim --control   |   rift chaos run mine.toml --repeat 5\n"
-      "In the simulator, the same file and seed give the same run.");
-  add_format(*verb, context);
-  verb->callback([&context, options, seed] {
-    options->has_seed = seed->count() > 0;
-    context.exit = chaos_run(context, *options);
-  });
-}
-
-void add_matrix(CLI::App& chaos, Context& context) {
-  auto options = std::make_shared<MatrixOptions>();
-  CLI::App* verb = chaos.add_subcommand("matrix", "Run the matrix of built-in fault experiments");
-  verb->add_option("--rows", options->rows, "Run only these rows, separated by commas (rift sim --list)")
-      ->delimiter(',');
-  verb->add_option("--on", options->on, "processes (all rows take about 40 minutes) or sim (minutes)")
-      ->check(CLI::IsMember({"processes", "sim"}))
-      ->capture_default_str();
-  add_number(*verb, "--seed", options->seed, "Seed of every row")->capture_default_str();
-  CLI::Option* out = verb->add_option("--out", options->out, "Directory for index.html and the report of each row")
-                         ->capture_default_str();
-  refuse_empty(out, options->out);
-  add_strict(*verb, options->strict);
-  verb->footer("Example:  rift chaos matrix --rows leader-isolated,ap-sets --out matrix");
-  add_format(*verb, context);
-  verb->callback([&context, options] { context.exit = run_matrix(context, *options); });
-}
-
-void add_show(CLI::App& chaos, Context& context) {
-  auto name = std::make_shared<std::string>();
-  CLI::App* verb = chaos.add_subcommand("show", "Print the file of an experiment");
-  verb->add_option("experiment", *name, "A file, or a name from `rift chaos list`")->required();
-  verb->callback([&context, name] { context.exit = show_experiment(context, *name); });
-  verb->footer("Example:  rift chaos show last-tea");
+  if (!file.flush()) return bad_experiment({Code::io, "cannot write " + path});
+  Output output;
+  output.line("wrote {}", path);
+  output.line("next   {}   |   {}", as_typed(explain_line), as_typed("rift chaos run " + shell_word(path)));
+  return output;
 }
 
 }  // namespace
 
-void add_chaos(CLI::App& app, Context& context) {
-  CLI::App* chaos = app.add_subcommand("chaos", "Run fault injection experiments, built in or from your own file");
-  chaos->require_subcommand(1);
-  chaos->footer(
-      "Start with:  rift chaos new mine.toml && rift chaos explain mine.toml && rift chaos run mine.toml\n"
-      "File format: docs/reference/experiments.md");
-  add_run(*chaos, context);
-  add_sweep(*chaos, context);
-  add_explore(*chaos, context);
-  add_shrink(*chaos, context);
-  CLI::App* names = chaos->add_subcommand("list", "List the built-in experiments");
-  names->footer("Example:  rift chaos list");
-  add_format(*names, context);
-  names->callback([&context] { context.exit = list_experiments(context); });
-  add_show(*chaos, context);
-  auto choice = std::make_shared<ExperimentChoice>();
-  CLI::App* describe =
-      chaos->add_subcommand("explain", "Describe an experiment and draw its timeline, without running it");
-  add_experiment_choice(*describe, *choice);
-  describe->footer("Example:  rift chaos explain last-tea");
-  describe->callback([&context, choice] { context.exit = explain(context, *choice); });
+Command chaos_command() {
+  return Command(
+      {.name = "chaos",
+       .group = HelpGroup::break_and_check,
+       .position = 20,
+       .summary = "Run fault injection experiments, built in or from your own file",
+       .details = "Start with:  rift chaos new mine.toml && rift chaos explain mine.toml && rift chaos run mine.toml\n"
+                  "File format: docs/reference/experiments.md"});
+}
 
-  auto path = std::make_shared<std::string>();
-  auto from = std::make_shared<std::string>(start_of_a_file);
-  CLI::App* make = chaos->add_subcommand("new", "Create an experiment file from a commented template");
-  make->add_option("file", *path, "The new file, such as mine.toml")->required();
-  make->add_option("--from", *from, "Copy this experiment instead (rift chaos list)");
-  make->footer("Example:  rift chaos new mine.toml");
-  make->callback([&context, path, from] { context.exit = make_new(context, *path, *from); });
-  add_example(*chaos, context);
-  add_install(*chaos, context);
+Command chaos_list_command() {
+  Command command(
+      {.name = "chaos list", .position = 50, .summary = "List the built-in experiments", .example = "rift chaos list"});
+  command.runs(list_experiments);
+  command.add_format();
+  return command;
+}
 
-  CLI::App* examine = chaos->add_subcommand("doctor", "Check which faults and stores are available on this machine");
-  examine->footer("Example:  rift chaos doctor");
-  add_format(*examine, context);
-  auto stores = std::make_shared<std::vector<std::string>>();
-  add_stores(*examine, *stores);
-  examine->callback([&context, stores] { context.exit = doctor(context, *stores); });
-  add_matrix(*chaos, context);
+Command chaos_show_command() {
+  Command command({.name = "chaos show",
+                   .position = 60,
+                   .summary = "Print the file of an experiment",
+                   .example = "rift chaos show last-tea"});
+  command.add("experiment", command.runs(show_experiment), "A file, or a name from `rift chaos list`").required();
+  return command;
+}
+
+Command chaos_explain_command() {
+  Command command({.name = "chaos explain",
+                   .position = 70,
+                   .summary = "Describe an experiment and draw its timeline, without running it",
+                   .example = "rift chaos explain last-tea"});
+  add_experiment_choice(command, command.runs(explain_experiment));
+  return command;
+}
+
+Command chaos_new_command() {
+  Command command({.name = "chaos new",
+                   .position = 80,
+                   .summary = "Create an experiment file from a commented template",
+                   .example = "rift chaos new mine.toml"});
+  auto& options = command.runs(create_experiment_file);
+  command.add("file", options.path, "The new file, such as mine.toml").required();
+  command.add("--from", options.from, "Copy this experiment instead (rift chaos list)");
+  return command;
 }
 
 }  // namespace rift::cli

@@ -1,26 +1,25 @@
-#include "cli/chaos/chaos_doctor.h"
-
+// `rift chaos doctor`: which faults this machine can do, where, and whether it is fit to judge a
+// cluster.
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <thread>
 
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 
 #include "chaos/fault/kind.h"
 #include "chaos/live/namespaces.h"
 #include "chaos/run/sim_system.h"
+#include "chaos/runner/scratch.h"
 #include "chaos/stores/installation.h"
 #include "chaos/stores/network_choice.h"
-#include "cli/local/scratch.h"
+#include "cli/chaos/experiment_choice.h"
 
 namespace rift::cli {
 namespace {
-
-using json = nlohmann::ordered_json;
 
 // What real nodes need of the machine.
 struct Need {
@@ -32,7 +31,7 @@ struct Need {
 constexpr rlim_t files_min = 1024;
 constexpr double gigabytes_min = 2;
 
-std::vector<Need> needs() {
+std::vector<Need> machine_needs() {
   const double cores = std::max(1U, std::thread::hardware_concurrency());
   double load = 0;
   ::getloadavg(&load, 1);
@@ -52,8 +51,8 @@ std::vector<Need> needs() {
            : "the nodes store their data in /tmp; free some space and make sure that it is writable"}};
 }
 
-Result<std::string> version_of(const chaos::stores::Recipe& recipe) {
-  const Scratch scratch = TRY(Scratch::make("doctor"));
+Result<std::string> store_version_of(const chaos::stores::Recipe& recipe) {
+  const auto scratch = TRY(chaos::runner::Scratch::make("doctor"));
   const auto shell = TRY(chaos::stores::Shell::create(recipe, {.dir = scratch.path()}));
   return chaos::stores::installed_version(recipe, *shell);
 }
@@ -65,7 +64,7 @@ Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names, 
   }
   std::vector<Need> stores;
   for (const auto& recipe : recipes) {
-    const auto version = version_of(recipe);
+    const auto version = store_version_of(recipe);
     const std::string obstacle =
         why_not_packets.empty() ? "" : chaos::stores::why_not_on({.why_not_packets = why_not_packets}, recipe);
     stores.push_back({recipe.name, version.value_or(""), version ? obstacle : version.error().detail});
@@ -73,74 +72,98 @@ Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names, 
   return stores;
 }
 
-void print_networks(const std::string& why_not_packets) {
-  write_out("\nnetworks (--network)\npackets      {}\n",
-            why_not_packets.empty() ? "yes. A cut drops packets: connects time out, keepalives fire, and UDP is cut too"
-                                    : "no: " + why_not_packets + ". Proxies take their place");
-  write_out(
-      "proxies      yes. A cut holds the bytes of TCP: connects succeed, keepalives do not fire, and UDP passes\n");
-}
-
-}  // namespace
-
-Exit doctor(const Context& context, const std::vector<std::string>& stores) {
-  const auto namespaces = chaos::live::check_namespaces(chaos::live::Accounts::own);
-  const std::string why_not_packets = namespaces ? "" : namespaces.error().detail;
-  const auto examined = examine_stores(stores, why_not_packets);
-  if (!examined) return show_error(context.format, examined.error()), Exit::usage;
-  const chaos::run::SimSystem sim(1);
-  json faults = json::array();
-  json machine = json::array();
-  const bool is_text = context.format == Format::text;
-  if (is_text) write_out("{:<30} {:<10} {}\n", "fault", "processes", "sim");
-  std::vector<std::string_view> on_stores = {"network faults"};
+// Each of the next functions adds a part of the text, and returns that part of the JSON document.
+Json describe_faults(Output& output) {
+  Json faults = Json::array();
+  output.line("{:<30} {:<10} {}", "fault", "processes", "sim");
+  const auto add_line = [&](std::string_view title, const std::string& on_live, const std::string& on_sim) {
+    output.line("{:<30} {:<10} {:<4} {}", title, on_live.empty() ? "yes" : "no", on_sim.empty() ? "yes" : "no",
+                on_live.empty() ? on_sim : on_live);
+  };
   for (const chaos::fault::Kind& kind : chaos::fault::kinds()) {
     if (kind.words.title.empty()) continue;
     const std::string on_live = why_not(kind, chaos::fault::processes);
     const std::string on_sim = why_not(kind, chaos::fault::simulator);
-    if (kind.is_in(chaos::fault::stores) && !kind.is_on_links()) on_stores.push_back(kind.words.title);
-    const std::string why = on_live.empty() ? on_sim : on_live;
-    if (is_text)
-      write_out("{:<30} {:<10} {:<4} {}\n", kind.words.title, on_live.empty() ? "yes" : "no",
-                on_sim.empty() ? "yes" : "no", why);
-    faults.push_back({{"fault", kind.words.title},
-                      {"processes", on_live.empty()},
-                      {"sim", on_sim.empty()},
-                      {"other_stores", kind.is_in(chaos::fault::stores)},
-                      {"why", why}});
+    add_line(kind.words.title, on_live, on_sim);
+    faults.push({{"fault", kind.words.title},
+                 {"processes", on_live.empty()},
+                 {"sim", on_sim.empty()},
+                 {"other_stores", kind.is_in(chaos::fault::stores)},
+                 {"why", on_live.empty() ? on_sim : on_live}});
   }
-  const std::string no_programs = sim.why_not_program({});
-  if (is_text) write_out("{:<30} {:<10} {:<4} {}\n\n", "your own program (command)", "yes", "no", no_programs);
-  bool is_fit = true;
-  for (const Need& need : needs()) {
-    is_fit &= need.advice.empty();
-    if (is_text) write_out("{:<12} {}{}\n", need.name, need.found, need.advice.empty() ? "" : ". " + need.advice);
-    machine.push_back({{"need", need.name}, {"found", need.found}, {"advice", need.advice}});
+  add_line("your own program (command)", "", chaos::run::SimSystem(1).why_not_program({}));
+  output.text("\n");
+  return faults;
+}
+
+Json describe_machine(Output& output, const std::vector<Need>& needs) {
+  Json machine = Json::array();
+  for (const Need& need : needs) {
+    output.line("{:<12} {}{}", need.name, need.found, need.advice.empty() ? "" : ". " + need.advice);
+    machine.push({{"need", need.name}, {"found", need.found}, {"advice", need.advice}});
   }
-  if (is_text) print_networks(why_not_packets);
-  json installed = json::array();
-  if (is_text)
-    write_out("\nother stores ({}), in {}\n", fmt::join(on_stores, ", "), chaos::stores::stores_dir().string());
-  for (const Need& store : *examined) {
-    is_fit &= stores.empty() || store.advice.empty();
-    if (is_text)
-      write_out("{:<12} {}{}{}\n", store.name, store.found, store.found.empty() || store.advice.empty() ? "" : "; ",
-                store.advice);
-    installed.push_back({{"store", store.name},
-                         {"is_installed", store.advice.empty() || !store.found.empty()},
-                         {"version", store.found},
-                         {"advice", store.advice}});
+  return machine;
+}
+
+Json describe_networks(Output& output, const std::string& why_not_packets) {
+  output.line("\nnetworks (--network)\npackets      {}",
+              why_not_packets.empty()
+                  ? "yes. A cut drops packets: connects time out, keepalives fire, and UDP is cut too"
+                  : "no: " + why_not_packets + ". Proxies take their place");
+  output.line(
+      "proxies      yes. A cut holds the bytes of TCP: connects succeed, keepalives do not fire, and UDP passes");
+  return {{"is_available", why_not_packets.empty()}, {"why", why_not_packets}};
+}
+
+Json describe_stores(Output& output, const std::vector<Need>& stores) {
+  std::vector<std::string_view> faults = {"network faults"};
+  for (const chaos::fault::Kind& kind : chaos::fault::kinds()) {
+    if (!kind.words.title.empty() && kind.is_in(chaos::fault::stores) && !kind.is_on_links())
+      faults.push_back(kind.words.title);
   }
-  if (!is_text) {
-    const json value = {{"schema", "rift.chaos_doctor/1"},
-                        {"faults", faults},
-                        {"machine", machine},
-                        {"packets", {{"is_available", why_not_packets.empty()}, {"why", why_not_packets}}},
-                        {"stores", installed},
-                        {"is_fit", is_fit}};
-    write_out("{}\n", value.dump(-1, ' ', false, json::error_handler_t::replace));
+  output.line("\nother stores ({}), in {}", fmt::join(faults, ", "), chaos::stores::stores_dir().string());
+  Json installed = Json::array();
+  for (const Need& store : stores) {
+    const char* separator = store.found.empty() || store.advice.empty() ? "" : "; ";
+    output.line("{:<12} {}{}{}", store.name, store.found, separator, store.advice);
+    installed.push({{"store", store.name},
+                    {"is_installed", store.advice.empty() || !store.found.empty()},
+                    {"version", store.found},
+                    {"advice", store.advice}});
   }
-  return is_fit ? Exit::done : Exit::not_done;
+  return installed;
+}
+
+bool are_met(const std::vector<Need>& needs) { return std::ranges::all_of(needs, &std::string::empty, &Need::advice); }
+
+// The named stores must be installed. Without names, it only lists the built-in ones.
+Output run_chaos_doctor(const Words& names, const Console&) {
+  const auto namespaces = chaos::live::check_namespaces(chaos::live::Accounts::own);
+  const std::string why_not_packets = namespaces ? "" : namespaces.error().detail;
+  const auto stores = examine_stores(names, why_not_packets);
+  if (!stores) return usage_error(stores.error());
+  const std::vector<Need> needs = machine_needs();
+  const bool is_fit = are_met(needs) && (names.empty() || are_met(*stores));
+  Output output(is_fit ? Exit::done : Exit::not_done);
+  Json document = {{"schema", "rift.chaos_doctor/1"}};
+  document.set("faults", describe_faults(output));
+  document.set("machine", describe_machine(output, needs));
+  document.set("packets", describe_networks(output, why_not_packets));
+  document.set("stores", describe_stores(output, *stores));
+  document.set("is_fit", is_fit);
+  return output.json(document);
+}
+
+}  // namespace
+
+Command chaos_doctor_command() {
+  Command command({.name = "chaos doctor",
+                   .position = 110,
+                   .summary = "Check which faults and stores are available on this machine",
+                   .example = "rift chaos doctor"});
+  command.add_format();
+  add_stores(command, command.runs(run_chaos_doctor));
+  return command;
 }
 
 }  // namespace rift::cli

@@ -5,10 +5,8 @@
 #include <fstream>
 
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 
-#include "cli/common/empty_word.h"
+#include "cli/command/command.h"
 #include "cli/common/progress.h"
 #include "cluster/io_error.h"
 
@@ -37,25 +35,19 @@ std::string path_of_guide(const Example& example) {
   return fs::path("docs") / example.guide;
 }
 
-void write_examples_json(nlohmann::ordered_json examples) {
-  const nlohmann::ordered_json value = {{"schema", "rift.chaos_example/1"}, {"examples", std::move(examples)}};
-  write_out("{}\n", value.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+Output examples_output(const Json& examples) {
+  return Output(Json{{"schema", "rift.chaos_example/1"}, {"examples", examples}});
 }
 
-nlohmann::ordered_json example_json(const Example& example) {
+Json example_json(const Example& example) {
   return {{"name", example.name}, {"title", example.title}, {"guide", path_of_guide(example)}};
 }
 
-Exit list_examples(const Context& context) {
-  if (context.format == Format::json) {
-    auto examples = nlohmann::ordered_json::array();
-    for (const Example& example : all_examples) examples.push_back(example_json(example));
-    write_examples_json(std::move(examples));
-    return Exit::done;
-  }
-  for (const Example& example : all_examples) write_out("{:<6} {}\n", example.name, example.title);
-  write_out("\nwrite  {}\n", as_typed("rift chaos example shop"));
-  return Exit::done;
+Output list_examples() {
+  Output output = examples_output(Json::array_of(all_examples, example_json));
+  for (const Example& example : all_examples) output.line("{:<6} {}", example.name, example.title);
+  output.line("\nwrite  {}", as_typed("rift chaos example shop"));
+  return output;
 }
 
 // Returns the names of the files. Writes none if one of them exists.
@@ -80,44 +72,40 @@ Result<std::vector<std::string>> write_example_files(const Example& example, con
   return names;
 }
 
-Exit write_example(const Context& context, const std::string& name, const std::string& dir) {
+struct ExampleOptions {
+  std::string name;
+  std::string dir;
+};
+
+Output write_example(const ExampleOptions& options, const Console&) {
+  const std::string& name = options.name;
+  if (name.empty()) return list_examples();
   const Example* example = std::ranges::find(all_examples, name, &Example::name);
-  if (example == std::end(all_examples)) {
-    show_error(context.format, {Code::invalid, fmt::format("unknown example '{}'", name)}, "rift chaos example");
-    return Exit::usage;
-  }
+  if (example == std::end(all_examples))
+    return usage_error({Code::invalid, fmt::format("unknown example '{}'", name)}, "rift chaos example");
+  const std::string& dir = options.dir.empty() ? name : options.dir;
   const auto files = write_example_files(*example, dir);
-  if (!files) {
-    show_error(context.format, files.error(), fmt::format("name another directory: rift chaos example {} DIR", name));
-    return Exit::usage;
-  }
-  if (context.format == Format::json) {
-    auto written = example_json(*example);
-    written.update({{"dir", dir}, {"files", *files}});
-    write_examples_json(nlohmann::ordered_json::array({written}));
-    return Exit::done;
-  }
-  write_out("wrote  {}: {}\n", dir, fmt::join(*files, " "));
-  write_out("next   cd {}\n", shell_word(dir));
-  write_out("guide  {}\n", path_of_guide(*example));
-  return Exit::done;
+  if (!files) return usage_error(files.error(), fmt::format("name another directory: rift chaos example {} DIR", name));
+  Output output = examples_output(Json::array().push(example_json(*example).set("dir", dir).set("files", *files)));
+  output.line("wrote  {}: {}", dir, fmt::join(*files, " "));
+  output.line("next   cd {}", shell_word(dir));
+  output.line("guide  {}", path_of_guide(*example));
+  return output;
 }
 
 }  // namespace
 
-void add_example(CLI::App& chaos, Context& context) {
-  auto name = std::make_shared<std::string>();
-  auto dir = std::make_shared<std::string>();
-  CLI::App* verb = chaos.add_subcommand("example", "Write an example application with its experiments");
-  refuse_empty(verb->add_option("name", *name, "The example; without a name, it lists them"), "a list");
-  refuse_empty(verb->add_option("dir", *dir, "The directory for its files (default: its name)"), "its name");
-  verb->footer(
-      "Example:  rift chaos example shop && cd shop\n"
-      "It overwrites no file. Guide: docs/guides/your-database.md");
-  add_format(*verb, context);
-  verb->callback([&context, name, dir] {
-    context.exit = name->empty() ? list_examples(context) : write_example(context, *name, dir->empty() ? *name : *dir);
-  });
+Command chaos_example_command() {
+  Command command({.name = "chaos example",
+                   .position = 90,
+                   .summary = "Write an example application with its experiments",
+                   .example = "rift chaos example shop && cd shop\n"
+                              "It overwrites no file. Guide: docs/guides/your-database.md"});
+  auto& options = command.runs(write_example);
+  command.add("name", options.name, "The example; without a name, it lists them").not_empty("a list");
+  command.add("dir", options.dir, "The directory for its files (default: its name)").not_empty("its name");
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

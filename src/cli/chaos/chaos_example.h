@@ -6,11 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/commands.h"
-
 namespace rift::cli {
-
-void add_example(CLI::App& chaos, Context& context);
 
 // The examples' files by relative path, such as shop/NAME. cmake/recipes.cmake defines it.
 std::map<std::string, std::string_view> example_files();

@@ -1,109 +1,93 @@
-#include "cli/chaos/chaos_matrix.h"
+// `rift chaos matrix`: runs the rows of the fault matrix one after the other, and writes one page
+// over all.
+#include <cstdio>
 
-#include <sys/utsname.h>
+#include <fmt/format.h>
 
-#include <thread>
-
-#include <fmt/core.h>
-
-#include "chaos/report/matrix_page.h"
-#include "cli/chaos/chaos_run.h"
-#include "cli/chaos/suite.h"
+#include "chaos/runner/matrix.h"
+#include "cli/chaos/experiment_choice.h"
+#include "cli/chaos/run_progress.h"
+#include "cli/chaos/verdict_exit.h"
 #include "cli/common/progress.h"
 
 namespace rift::cli {
 namespace {
 
+namespace runner = chaos::runner;
 using chaos::check::Verdict;
-using chaos::experiment::BuiltIn;
 using chaos::report::MatrixLine;
 
-constexpr std::uint64_t seeds_to_show = 3;
+struct MatrixOptions {
+  Words rows;                    // names or ids; empty: all
+  std::string on = "processes";  // or "sim"
+  std::uint64_t seed = 1;
+  std::string out = "rift-matrix";
+  bool is_strict = false;
+};
 
-std::string machine() {
-  utsname system{};
-  ::uname(&system);
-  return fmt::format("{} cores, {} {}", std::thread::hardware_concurrency(), system.sysname, system.release);
-}
-
-void print_line(const MatrixLine& line) {
-  write_out("{:<24} {:<8} {:<12} {:>4.0f} s  {}\n", line.experiment, line.keyspace,
-            chaos::check::to_string(line.verdict), to_seconds(line.took), line.cost);
-  const bool is_good = line.verdict == Verdict::pass || line.verdict == Verdict::expected;
-  if (is_good) return;
-  for (const std::string& reason : line.reasons) write_out("    {}\n", reason);
-  if (!line.replay.empty()) write_out("    replay   {}\n", as_typed(line.replay));
-}
-
-std::vector<MatrixLine> lines_of(const BuiltIn& row, const ExperimentRan& ran) {
-  std::vector<MatrixLine> lines;
-  for (const auto& judged : ran.story.results.rows) {
-    const bool has_started = !judged.keyspace.empty();
-    lines.push_back({.row = id_of(row),
-                     .experiment = row.name,
-                     .title = parse(row).title,
-                     .keyspace = judged.keyspace,
-                     .mode = judged.mode,
-                     .verdict = judged.verdict,
-                     .reasons = judged.reasons,
-                     .proof = chaos::report::proof_of(ran.story.injected),
-                     .cost = chaos::report::cost_of(judged),
-                     .took = ran.took,
-                     .replay = ran.story.results.replay,
-                     .report = has_started ? id_of(row) + "/report.html" : ""});
+Output matrix_row_output(std::span<const MatrixLine> lines) {
+  Output output;
+  for (const MatrixLine& line : lines) {
+    output.line("{:<24} {:<8} {:<12} {:>4.0f} s  {}", line.experiment, line.keyspace,
+                chaos::check::to_string(line.verdict), to_seconds(line.took), line.cost);
+    if (line.verdict == Verdict::pass || line.verdict == Verdict::expected) continue;
+    for (const std::string& reason : line.reasons) output.line("    {}", reason);
+    if (!line.replay.empty()) output.line("    replay   {}", as_typed(line.replay));
   }
-  return lines;
+  return output;
 }
 
-Series series_of(const BuiltIn& row, const MatrixOptions& options) {
-  chaos::experiment::Experiment experiment = parse(row);
-  experiment.name = id_of(row);
-  return {.plans = {{.experiment = std::move(experiment)}},
-          .on = options.on == "sim" ? On::sim : On::processes,
-          .out = options.out + "/" + id_of(row),
-          .name = row.name,
-          .replay = [&](std::uint64_t seed) { return replay_line(row.name, options.on, seed); }};
+std::string matrix_replay_line(const MatrixOptions& options) {
+  return fmt::format("rift chaos matrix{}{}{} --seed {}", options.rows.empty() ? "" : " --rows ",
+                     fmt::join(options.rows, ","), options.on == "sim" ? " --on sim" : "", options.seed);
 }
 
-Result<Exit> run_rows(Format format, const MatrixOptions& options, Stop& stop) {
-  const Rows rows = TRY(select_rows(chaos::experiment::matrix_rows(), options.rows));
-  std::string command = "rift chaos matrix";
-  for (const std::string& row : options.rows) command += (&row == &options.rows.front() ? " --rows " : ",") + row;
-  command += fmt::format("{} --seed {}", options.on == "sim" ? " --on sim" : "", options.seed);
-  chaos::report::Matrix matrix{.on = options.on, .seed = options.seed, .machine = machine(), .command = command};
-  Suite suite{.title = "Fault matrix",
-              .first_seed = options.seed,
-              .attempts = seeds_to_show,
-              .settings = {.strict = options.strict, .shows_progress = is_terminal(2)},
-              .junit = options.out + "/junit.xml"};
-  for (const BuiltIn* row : rows) suite.series.push_back(series_of(*row, options));
+Result<Output> run_matrix_rows(const MatrixOptions& options, const Console& console, RunProgress& progress) {
+  const runner::Rows rows = TRY(runner::select_rows(chaos::experiment::matrix_rows(), options.rows));
+  const runner::On on = system_named(options.on);
+  runner::FaultMatrix matrix({.on = on, .seed = options.seed, .out = options.out, .is_strict = options.is_strict},
+                             matrix_replay_line(options), progress);
+  for (const auto* row : rows) matrix.add(*row, replay_of(row->name, on));
   const auto announce = [&](std::size_t i) {
     if (i < rows.size() && is_terminal(2)) tell("row {} of {}: {}\n", i + 1, rows.size(), rows[i]->name);
   };
-  // The files are written after every row, so that an interrupted run leaves what it has.
-  suite.on_result = [&](SeedResult& result) -> Result<void> {
-    for (MatrixLine& line : lines_of(*rows[result.series], result.runs.front())) {
-      if (format == Format::text) print_line(line);
-      matrix.lines.push_back(std::move(line));
-    }
+  const auto print = [&](std::size_t row, std::span<const MatrixLine> lines) {
+    console.print(matrix_row_output(lines));
     std::fflush(stdout);
-    announce(result.series + 1);
-    TRY(write_report_file(options.out + "/index.html", chaos::report::matrix_html(matrix)));
-    return write_report_file(options.out + "/matrix.json", chaos::report::matrix_json(matrix));
+    announce(row + 1);
   };
   announce(0);
-  const SuiteResult result = TRY(run_suite(suite, stop));
-  if (format == Format::json) write_out("{}", chaos::report::matrix_json(matrix));
-  if (format == Format::text) write_out("\npage     {}/index.html\n", options.out);
-  return result.exit;
+  const Verdict verdict = TRY(matrix.run(print));
+  Output output(verdict_exit({verdict}));
+  output.json_text(matrix_json(matrix.page()));
+  output.line("\npage     {}/index.html", options.out);
+  return output;
+}
+
+Output run_matrix(const MatrixOptions& options, const Console& console) {
+  RunProgress progress({.is_shown = is_terminal(2),
+                        .hint = "rift chaos list",
+                        .interrupted = "interrupted; the finished rows are in " + options.out + '\n'});
+  return progress.conclude(run_matrix_rows(options, console, progress));
 }
 
 }  // namespace
 
-Exit run_matrix(const Context& context, const MatrixOptions& options) {
-  return run_until_stopped(
-      context.format, [&](Stop& stop) { return run_rows(context.format, options, stop); },
-      {.hint = "rift chaos list", .interrupted = "interrupted; the finished rows are in " + options.out});
+Command chaos_matrix_command() {
+  Command command({.name = "chaos matrix",
+                   .position = 120,
+                   .summary = "Run the matrix of built-in fault experiments",
+                   .example = "rift chaos matrix --rows leader-isolated,ap-sets --out matrix"});
+  auto& options = command.runs(run_matrix);
+  command.add("--rows", options.rows, "Run only these rows, separated by commas (rift sim --list)").comma_separated();
+  command.add("--on", options.on, "processes (all rows take about 40 minutes) or sim (minutes)")
+      .one_of({"processes", "sim"})
+      .shows_default();
+  command.add_exact("--seed", options.seed, "Seed of every row");
+  add_out_folder(command, options.out, "Directory for index.html and the report of each row");
+  add_strict(command, options.is_strict);
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

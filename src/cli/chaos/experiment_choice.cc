@@ -2,12 +2,11 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <CLI/CLI.hpp>
 
 #include "base/text.h"
 #include "chaos/experiment/built_in.h"
 #include "chaos/stores/network_choice.h"
-#include "cli/common/output.h"
+#include "cli/command/streams.h"
 
 namespace rift::cli {
 
@@ -33,23 +32,34 @@ std::string ExperimentChoice::flags() const {
   return network.empty() ? text : text + " --network " + network;
 }
 
-void add_stores(CLI::App& verb, std::vector<std::string>& stores) {
-  verb.add_option("--store", stores,
-                  "Stores, separated by commas: rift, cassandra, consul, etcd, galera, mongodb, nats, postgres, redis, "
-                  "or the path of a recipe")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+void add_stores(Command& command, Words& stores) {
+  command
+      .add("--store", stores,
+           "Stores, separated by commas: rift, cassandra, consul, etcd, galera, mongodb, nats, postgres, redis, "
+           "or the path of a recipe")
+      .comma_separated()
+      .one_word();
 }
 
-void add_experiment_choice(CLI::App& verb, ExperimentChoice& choice) {
-  verb.add_option("experiment", choice.name, "A file, or a name from `rift chaos list`")->required();
-  add_stores(verb, choice.stores);
-  verb.add_option("--set", choice.settings,
-                  "A parameter of the store, as NAME=VALUE. With down_after=2s,30s, `run` compares two variants")
-      ->allow_extra_args(false);
-  verb.add_option("--network", choice.network,
-                  "packets: a cut drops packets between network namespaces; proxies: it holds the bytes of TCP")
-      ->check(CLI::IsMember({"packets", "proxies"}));
+void add_experiment_choice(Command& command, ExperimentChoice& choice) {
+  command.add("experiment", choice.name, "A file, or a name from `rift chaos list`").required();
+  add_stores(command, choice.stores);
+  command
+      .add("--set", choice.settings,
+           "A parameter of the store, as NAME=VALUE. With down_after=2s,30s, `run` compares two variants")
+      .one_word();
+  command
+      .add("--network", choice.network,
+           "packets: a cut drops packets between network namespaces; proxies: it holds the bytes of TCP")
+      .one_of({"packets", "proxies"});
+}
+
+void add_strict(Command& command, bool& is_strict) {
+  command.add("--strict", is_strict, "For CI: INCONCLUSIVE and SKIPPED fail, with exit code 2 and in junit.xml");
+}
+
+void add_out_folder(Command& command, std::string& folder, std::string_view help) {
+  command.add("--out", folder, help).shows_default().not_empty(folder);
 }
 
 Result<std::vector<chaos::stores::Plan>> prepare_plans(const chaos::experiment::Experiment& experiment,
@@ -64,6 +74,21 @@ Result<std::vector<chaos::stores::Plan>> prepare_plans(const chaos::experiment::
       tell("warning: {} runs on proxies, not on packets: {}\n", shell_word(plan.name()), plan.network.why_not_packets);
   }
   return plans;
+}
+
+chaos::runner::On system_named(std::string_view on) {
+  return on == "sim" ? chaos::runner::On::sim : chaos::runner::On::processes;
+}
+
+std::string chaos_line(std::string_view verb, const std::string& experiment, chaos::runner::On on) {
+  return fmt::format("rift chaos {} {}{}", verb, shell_word(experiment),
+                     on == chaos::runner::On::sim ? " --on sim" : "");
+}
+
+chaos::runner::Replay replay_of(const std::string& experiment, chaos::runner::On on, const std::string& flags) {
+  return [start = chaos_line("run", experiment, on), flags](std::uint64_t seed) {
+    return fmt::format("{} --seed {}{}", start, seed, flags);
+  };
 }
 
 }  // namespace rift::cli

@@ -5,33 +5,33 @@
 #include <atomic>
 #include <chrono>
 #include <cmath>
+#include <map>
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
-#include "cli/common/json_parts.h"
+#include "cli/chaos/verdict_exit.h"
 #include "cli/common/progress.h"
+#include "table/table.h"
 
 namespace rift::cli {
 namespace {
 
 using chaos::check::Verdict;
 using chaos::experiment::BuiltIn;
-using json = nlohmann::ordered_json;
 
-json ms_json(const std::optional<Duration>& duration) {
-  return duration ? json(to_milliseconds(*duration)) : json(nullptr);
+Json optional_ms_json(const std::optional<Duration>& duration) {
+  return duration ? Json(to_milliseconds(*duration)) : Json();
 }
 
 // One seed of one row, in the form of docs/schemas/sim_rows.json.
-json run_json(const ExperimentRan& ran) {
-  const chaos::check::Row& row = ran.story.results.rows.front();
+Json row_run_json(const chaos::runner::Report& report) {
+  const chaos::check::Row& row = report.story.results.rows.front();
   const auto& m = row.measured;
-  return {{"seed", std::to_string(ran.story.results.seed)},
+  return {{"seed", std::to_string(report.story.results.seed)},
           {"verdict", chaos::check::to_string(row.verdict)},
           {"reasons", row.reasons},
-          {"replay", ran.story.results.replay},
-          {"operations", std::to_string(ran.operations)},
+          {"replay", report.story.results.replay},
+          {"operations", std::to_string(report.operations)},
           {"majority_answered", m.majority.all.ratio()},
           {"minority_answered", m.minority.all.ratio()},
           {"minority_done_late", std::to_string(m.minority.late_done)},
@@ -40,11 +40,11 @@ json run_json(const ExperimentRan& ran) {
           {"sequentially_lost", std::to_string(row.sequentially_lost.lost.size())},
           {"elements_lost", std::to_string(m.elements.lost.size())},
           {"sessions_broken", std::to_string(row.sessions.broken())},
-          {"converged_ms", ms_json(m.convergence.took)},
-          {"slowest_refusal_ms", ms_json(row.slowest_refusal)},
-          {"p99_factor", row.p99_factor ? json(*row.p99_factor) : json(nullptr)},
+          {"converged_ms", optional_ms_json(m.convergence.took)},
+          {"slowest_refusal_ms", optional_ms_json(row.slowest_refusal)},
+          {"p99_factor", row.p99_factor},
           {"homes", row.homes},
-          {"first_success_ms", ms_json(m.majority.first_success)},
+          {"first_success_ms", optional_ms_json(m.majority.first_success)},
           {"longest_gap_ms", to_milliseconds(row.gap)},
           {"terms_grown", std::to_string(row.terms_grown)},
           {"fault_proof", std::to_string(m.fault_proof)}};
@@ -72,23 +72,46 @@ class WorstFigures {
     converged_ = std::max(converged_, m.convergence.took.value_or(Duration::max()));
   }
 
-  std::string text() const {
+  table::Cells cells(const std::string& name, Verdict verdict) const {
     // If the minority must be served, its lowest share is the worst; otherwise the highest.
     const double minority = demands_.minority.writes == chaos::check::Service::high ? minority_min_ : minority_max_;
     const std::string agreed = converged_ == Duration::max() ? "never" : fmt::format("{:.1f}", to_seconds(converged_));
     const auto& [late, stale, lost, edits, sequential, sessions, terms] = counts_;
-    return fmt::format(columns, share(majority_), share(minority), late, stale, lost, edits, sequential, sessions,
-                       fmt::format("{:.2f}", to_seconds(gap_)), terms, demands_.converged_within ? agreed : "");
+    const std::string gap = fmt::format("{:.2f}", to_seconds(gap_));
+    return {name,
+            chaos::check::to_string(verdict),
+            share(majority_),
+            share(minority),
+            late,
+            stale,
+            lost,
+            edits,
+            sequential,
+            sessions,
+            gap,
+            terms,
+            demands_.converged_within ? agreed : ""};
   }
 
-  static std::string heads() {
-    return fmt::format(columns, "maj %", "min %", "late", "stale", "lost", "edits", "seq", "sess", "gap s", "terms",
-                       "agree");
+  static table::Table empty_table() {
+    constexpr auto right = table::Align::right;
+    return {.columns = {{"row", 24},
+                        {"verdict", 12},
+                        {"maj %", 5, right},
+                        {"min %", 5, right},
+                        {"late", 4, right},
+                        {"stale", 5, right},
+                        {"lost", 5, right},
+                        {"edits", 5, right},
+                        {"seq", 4, right},
+                        {"sess", 4, right},
+                        {"gap s", 5, right},
+                        {"terms", 5, right},
+                        {"agree", 5, right}}};
   }
 
  private:
   using Counts = std::array<std::uint64_t, 7>;
-  static constexpr const char* columns = "{:>5} {:>5} {:>4} {:>5} {:>5} {:>5} {:>4} {:>4} {:>5} {:>5} {:>5}";
   // Rounds down, so that only a ratio of 1 is shown as 100 %.
   static std::string share(double ratio) { return fmt::format("{:.1f}", std::floor(ratio * 1000) / 10); }
 
@@ -115,95 +138,96 @@ constexpr std::string_view rows_legend =
     "agree         seconds from the heal until the replicas converged\n";
 
 struct RowResult {
-  WorstFigures worst;
-  std::map<std::uint64_t, json> runs{};  // by seed; for text, only those that went wrong
+  const BuiltIn& row;
+  WorstFigures worst{row};
+  std::map<std::uint64_t, Json> runs{};  // by seed; for text, only those that went wrong
+  Verdict verdict = Verdict::error;
+  Duration simulated{};
 };
 
-void print_row(const BuiltIn& row, Verdict verdict, const RowResult& result) {
-  write_out("{:<24} {:<12} {}\n", row.name, chaos::check::to_string(verdict), result.worst.text());
-  for (const auto& [seed, ran] : result.runs) {
-    for (const json& reason : ran["reasons"]) write_out("    seed {}: {}\n", seed, reason.get<std::string>());
-    write_out("    replay   {}\n", as_typed(ran["replay"].get<std::string>()));
+void add_row_lines(table::Table& lines, const RowResult& result) {
+  lines.add(result.worst.cells(result.row.name, result.verdict));
+  for (const auto& [seed, run] : result.runs) {
+    for (const Json& reason : run["reasons"].elements())
+      lines.add_line(fmt::format("    seed {}: {}", seed, reason.text()));
+    lines.add_line("    replay   " + as_typed(run["replay"].text()));
   }
 }
 
-json row_json(const BuiltIn& row, Verdict verdict, const RowResult& result) {
-  json value = {{"row", id_of(row)},
-                {"experiment", row.name},
-                {"title", parse(row).title},
-                {"verdict", chaos::check::to_string(verdict)}};
-  for (const auto& [seed, ran] : result.runs) value["runs"].push_back(ran);
-  return value;
+Json row_result_json(const RowResult& result) {
+  return {{"row", id_of(result.row)},
+          {"experiment", result.row.name},
+          {"title", parse(result.row).title},
+          {"verdict", chaos::check::to_string(result.verdict)},
+          {"runs", Json::array_of(result.runs, [](const auto& run) { return run.second; })}};
 }
 
-// A row has one keyspace. A run that could not start names none, so its ERROR comes first.
-Verdict verdict_of(const std::map<std::string, Verdict>& keyspaces) { return keyspaces.begin()->second; }
+Output rows_output(const std::vector<RowResult>& results, Duration took, const Console& console) {
+  Duration simulated{};
+  for (const RowResult& result : results) simulated += result.simulated;
+  if (console.is_json()) {
+    return Output(Json{{"schema", "rift.sim_rows/1"},
+                       {"rows", Json::array_of(results, row_result_json)},
+                       {"simulated_s", fmt::format("{:.1f}", to_seconds(simulated))},
+                       {"wall_s", fmt::format("{:.1f}", to_seconds(took))}});
+  }
+  table::Table lines = WorstFigures::empty_table();
+  for (const RowResult& result : results) add_row_lines(lines, result);
+  Output output;
+  output.text(terminal(lines)).text(rows_legend);
+  output.line("{:.1f} simulated hours in {:.0f} s", to_seconds(simulated) / 3600, to_seconds(took));
+  return output;
+}
+
+Result<Verdict> run_rows_with_progress(chaos::runner::Suite& suite, std::vector<RowResult>& results,
+                                       const Console& console) {
+  std::atomic<std::uint64_t> finished = 0;
+  const Progress progress(console,
+                          [&] { return fmt::format("{} of {} runs finished", finished.load(), suite.size()); });
+  return suite.run([&](std::size_t number, std::span<const chaos::runner::Report> reports, const std::string&) {
+    const chaos::runner::Report& report = reports.front();
+    const chaos::check::Row& row = report.story.results.rows.front();
+    const bool is_good = row.verdict == Verdict::pass || row.verdict == Verdict::expected;
+    RowResult& result = results[number];
+    result.worst.add(row);
+    if (!is_good || console.is_json()) result.runs[report.story.results.seed] = row_run_json(report);
+    result.simulated += report.simulated;
+    ++finished;
+    return Result<void>();
+  });
+}
 
 }  // namespace
 
-Rows all_rows() {
-  Rows rows = chaos::experiment::matrix_rows();
-  std::erase_if(rows, [](const BuiltIn* row) { return !is_row(*row); });
-  return rows;
-}
-
-Result<Exit> sim_rows(Format format, const Rows& rows, Suite suite, Stop& stop) {
+Result<Output> sim_rows(const chaos::runner::Rows& rows, chaos::runner::Suite& suite, const Console& console) {
   const auto start = std::chrono::steady_clock::now();
   std::vector<RowResult> results;
   for (const BuiltIn* row : rows) {
     const auto replay = [row](std::uint64_t seed) {
       return fmt::format("rift sim --row {} --seeds {}", row->name, seed);
     };
-    suite.series.push_back({.plans = {{.experiment = parse(*row)}}, .on = On::sim, .replay = replay});
-    results.push_back({.worst = WorstFigures(*row)});
+    const chaos::runner::Run one{.plan = {.experiment = parse(*row)}, .on = chaos::runner::On::sim, .replay = replay};
+    suite.add({one});
+    results.push_back({.row = *row});
   }
-  Duration simulated{};
-  std::atomic<std::uint64_t> finished = 0;
-  suite.settings.shows_progress = false;
-  suite.on_result = [&](SeedResult& result) {
-    const ExperimentRan& ran = result.runs.front();
-    const chaos::check::Row& row = ran.story.results.rows.front();
-    const bool is_good = row.verdict == Verdict::pass || row.verdict == Verdict::expected;
-    results[result.series].worst.add(row);
-    if (!is_good || format != Format::text) results[result.series].runs[result.seed] = run_json(ran);
-    simulated += ran.simulated;
-    ++finished;
-    return Result<void>();
-  };
-  std::optional<Progress> progress(std::in_place, format, [&] {
-    return fmt::format("{} of {} runs finished", finished.load(), rows.size() * suite.seeds);
-  });
-  const SuiteResult all = TRY(run_suite(suite, stop));
-  progress.reset();
-  const double wall = to_seconds(std::chrono::steady_clock::now() - start);
-  if (format == Format::text) {
-    write_out("{:<24} {:<12} {}\n", "row", "verdict", WorstFigures::heads());
-    for (std::size_t i = 0; i < rows.size(); ++i) print_row(*rows[i], verdict_of(all.verdicts[i]), results[i]);
-    write_out("{}{:.1f} simulated hours in {:.0f} s\n", rows_legend, to_seconds(simulated) / 3600, wall);
-    return all.exit;
-  }
-  json values = json::array();
-  for (std::size_t i = 0; i < rows.size(); ++i)
-    values.push_back(row_json(*rows[i], verdict_of(all.verdicts[i]), results[i]));
-  const json value = {{"schema", "rift.sim_rows/1"},
-                      {"rows", std::move(values)},
-                      {"simulated_s", fmt::format("{:.1f}", to_seconds(simulated))},
-                      {"wall_s", fmt::format("{:.1f}", wall)}};
-  write_json(value);
-  return all.exit;
+  const Verdict overall = TRY(run_rows_with_progress(suite, results, console));
+  // A row has one keyspace. A run that could not start names none, so its ERROR comes first.
+  for (std::size_t i = 0; i < results.size(); ++i) results[i].verdict = suite.verdicts(i).begin()->second;
+  Output output = rows_output(results, std::chrono::steady_clock::now() - start, console);
+  output.exit = verdict_exit({overall});
+  return output;
 }
 
-Exit list_rows(Format format) {
-  json rows = json::array();
-  for (const BuiltIn* row : all_rows()) {
-    const chaos::experiment::Experiment experiment = parse(*row);
-    const std::string mode(to_string(experiment.keyspaces.front().mode));
-    if (format == Format::text) write_out("{:<24} {}  {} ({})\n", row->name, mode, experiment.title, id_of(*row));
-    rows.push_back({{"row", id_of(*row)}, {"experiment", row->name}, {"mode", mode}, {"title", experiment.title}});
+Output list_rows() {
+  Output output;
+  Json rows = Json::array();
+  for (const BuiltIn* row : chaos::runner::rows_with_one_keyspace()) {
+    const chaos::experiment::Experiment parsed = parse(*row);
+    const std::string mode(to_string(parsed.keyspaces.front().mode));
+    output.line("{:<24} {}  {} ({})", row->name, mode, parsed.title, id_of(*row));
+    rows.push({{"row", id_of(*row)}, {"experiment", row->name}, {"mode", mode}, {"title", parsed.title}});
   }
-  const json value = {{"schema", "rift.sim_list/1"}, {"rows", std::move(rows)}};
-  if (format == Format::json) write_out("{}\n", value.dump());
-  return Exit::done;
+  return output.json({{"schema", "rift.sim_list/1"}, {"rows", rows}});
 }
 
 }  // namespace rift::cli

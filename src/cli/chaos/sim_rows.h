@@ -2,15 +2,14 @@
 // several seeds, and prints a table of the worst results. It writes no files.
 #pragma once
 
-#include "cli/chaos/suite.h"
-#include "cli/commands.h"
+#include "chaos/runner/matrix.h"
+#include "cli/command/console.h"
 
 namespace rift::cli {
 
-Rows all_rows();
-// `suite` gives the seeds and the threads. `rows` must not be empty.
-Result<Exit> sim_rows(Format format, const Rows& rows, Suite suite, Stop& stop);
-// Prints the names and titles of all rows. Runs nothing.
-Exit list_rows(Format format);
+// `suite` gives the seeds and the threads, and has no experiments yet. `rows` must not be empty.
+Result<Output> sim_rows(const chaos::runner::Rows& rows, chaos::runner::Suite& suite, const Console& console);
+// The names and titles of all rows. Runs nothing.
+Output list_rows();
 
 }  // namespace rift::cli

@@ -1,18 +1,15 @@
 #include "cli/chaos/verdict_exit.h"
 
-#include <algorithm>
+#include "chaos/runner/suite.h"
 
 namespace rift::cli {
 
-using chaos::check::Verdict;
-
-Exit verdict_exit(const std::vector<Verdict>& verdicts) {
-  const auto has = [&](Verdict verdict) {
-    return std::find(verdicts.begin(), verdicts.end(), verdict) != verdicts.end();
-  };
-  if (has(Verdict::fail)) return Exit::violation;
-  if (has(Verdict::error) || verdicts.empty()) return Exit::usage;
-  return has(Verdict::inconclusive) || has(Verdict::not_shown) ? Exit::not_done : Exit::done;
+Exit verdict_exit(const std::vector<chaos::check::Verdict>& verdicts) {
+  using chaos::check::Verdict;
+  const Verdict overall = chaos::runner::overall_verdict(verdicts);
+  if (overall == Verdict::fail) return Exit::violation;
+  if (overall == Verdict::error) return Exit::usage;
+  return overall == Verdict::pass ? Exit::done : Exit::not_done;
 }
 
 }  // namespace rift::cli

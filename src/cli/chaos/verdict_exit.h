@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "chaos/check/verdict.h"
-#include "cli/common/output.h"
+#include "cli/command/output.h"
 
 namespace rift::cli {
 

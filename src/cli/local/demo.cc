@@ -1,35 +1,37 @@
 // `rift demo`: the experiment split-brain on a throw-away cluster, controlled by keys or by itself.
 // With --auto, the cart story comes first.
+#include <algorithm>
 #include <cmath>
+#include <cstdio>
 #include <random>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
 
+#include "base/units.h"
 #include "chaos/experiment/built_in.h"
-#include "chaos/live/process_system.h"
 #include "chaos/report/cart_pages.h"
 #include "chaos/report/trade_off.h"
+#include "chaos/runner/processes.h"
+#include "chaos/runner/scratch.h"
 #include "cli/chaos/experiment_choice.h"
-#include "cli/chaos/experiment_run.h"
-#include "cli/common/empty_word.h"
+#include "cli/chaos/run_output.h"
+#include "cli/chaos/run_progress.h"
 #include "cli/common/progress.h"
 #include "cli/local/lab.h"
 #include "cli/local/play.h"
-#include "cli/local/scratch.h"
-#include "cli/local/supervise.h"
 
 namespace rift::cli {
 namespace {
 
 namespace experiment = chaos::experiment;
+namespace runner = chaos::runner;
 
 struct DemoOptions {
   std::string story = "split-brain";
   bool is_auto = false;
   bool keep = false;
   bool shows_details = false;
-  std::string out;
+  std::string out = "rift-demo";
   std::uint64_t seed = 0;
   std::uint32_t nodes = 5;
   std::string network = "proxies";
@@ -37,7 +39,7 @@ struct DemoOptions {
   std::string split = "20s";
   std::string healed = "10s";
   double rate = 30;
-  bool may_slow_down = false;  // the user has chosen neither the times nor the rate
+  bool has_own_pace = false;  // the user has chosen a time or the rate
 };
 
 // After three halvings, the run takes almost five minutes.
@@ -77,7 +79,7 @@ Result<experiment::Experiment> story_of(const DemoOptions& options) {
 
 // Includes the times and the number of nodes if they are not the defaults, because they change the
 // story, too.
-std::string replay_line(const DemoOptions& options, std::uint64_t seed) {
+std::string demo_line(const DemoOptions& options, std::uint64_t seed) {
   const DemoOptions defaults;
   std::string line = fmt::format("rift demo --story {} --auto --seed {}", options.story, seed);
   if (options.nodes != defaults.nodes) line += fmt::format(" --nodes {}", options.nodes);
@@ -108,150 +110,137 @@ std::optional<std::string> missing_evidence(const chaos::check::Results& results
 
 // Repeats a run that had too little evidence, at half the rate each time. Each run is judged by the
 // same rules, and a FAIL or an ERROR is final.
-Result<ExperimentRan> run_until_conclusive(DemoOptions options, ExperimentRun& wanted, Stop& stop) {
+Result<runner::Report> run_until_conclusive(DemoOptions options, runner::Run run, RunProgress& progress) {
+  run.replay = [&options](std::uint64_t seed) { return demo_line(options, seed); };
   for (int halvings = 0;; ++halvings) {
-    ExperimentRan ran = TRY(run_and_report(wanted, stop));
-    const auto missing = missing_evidence(ran.story.results);
-    if (!missing || !options.may_slow_down || halvings == halvings_max) return ran;
-    if (!options.keep && !ran.kept.empty()) Scratch(ran.kept).remove();
+    runner::Report report = TRY(run_once(run, progress));
+    const auto missing = missing_evidence(report.story.results);
+    if (!missing || !options.is_auto || options.has_own_pace || halvings == halvings_max) return report;
+    if (!options.keep && !report.kept.empty()) runner::Scratch(report.kept).remove();
     tell("This run gave too little evidence: {}.\nThe demo runs again, at half the rate for twice as long.\n",
          *missing);
     options = at_half_speed(options);
-    wanted.experiment = TRY(story_of(options));
-    wanted.replay = replay_line(options, wanted.seed);
+    run.plan.experiment = TRY(story_of(options));
   }
 }
 
-// The story has three nodes of its own, so the history of the load does not contain it.
-Result<experiment::CartStory> tell_cart_story(const ExperimentRun& wanted, Format format, Stop& stop) {
-  const Scratch scratch = TRY(Scratch::make("cart"));
-  tell("telling a story on three real nodes in {}\n", scratch.path());
-  const experiment::Experiment cluster = experiment::cart_story_cluster();
-  auto story = [&] {
-    chaos::live::ProcessSystem system({.dir = scratch.path(),
-                                       .uses_packets = wanted.network.kind == chaos::check::NetworkKind::packets,
-                                       .on_down = [] { StopSignal::request(); }});
-    return experiment::run_cart_story(cluster, system, {.is_stopped = [&stop] { return stop.is_asked(); }});
-  }();
-  scratch.remove();
-  if (story && format == Format::text) {
-    write_out("\n{}\nNow the same under load, with thousands of requests.\n", chaos::report::cart_story_text(*story));
-    std::fflush(stdout);
-  }
-  return story;
-}
-
-void print_ending(const ExperimentRun& wanted, const ExperimentRan& ran) {
-  write_out("{}\nreport   {}/report.html\nreplay   {}\n", chaos::report::trade_off_text(ran.story), wanted.out,
-            as_typed(wanted.replay));
-  if (ran.kept.empty()) return write_out("next     {}\n", as_typed("rift lab --on sim"));
-  std::fflush(stdout);
-  tell("the cluster's data and the nodes' logs are kept in {}\n", ran.kept);
-}
-
-Result<Exit> demo(const Context& context, const DemoOptions& options, Stop& stop) {
+Result<runner::Run> plan_demo(const DemoOptions& options) {
   if (!options.is_auto && !is_terminal(0))
     return rift::fail(Code::invalid, "the interactive demo needs a terminal; use rift demo --auto instead");
-  ExperimentRun wanted{.experiment = TRY(story_of(options)),
-                       .seed = options.seed != 0 ? options.seed : std::random_device{}(),
-                       .out = options.out,
-                       .scratch = "demo",
-                       .keep = options.keep,
-                       .invites_redis_cli = true};
-  wanted.network = TRY(prepare_plans(wanted.experiment, to_string(On::processes))).front().network;
-  wanted.replay = replay_line(options, wanted.seed);
-  std::optional<Play> play;
-  if (options.is_auto) {
-    // The verdict rests on the load alone, so it goes on without the story.
-    auto story = tell_cart_story(wanted, context.format, stop);
-    if (story) wanted.cart_story = std::move(*story);
-    if (!story && !stop.is_asked()) tell("the story could not be told: {}\n", story.error().detail);
-  } else {
-    wanted.experiment.steps.clear();
-    wanted.experiment.length = std::chrono::hours(12);
-    wanted.experiment.demands = experiment::default_demands(wanted.experiment.keyspaces);
-    play.emplace(wanted.experiment);
-    wanted.interact = [&play](const experiment::Controls& controls) { play->interact(controls); };
-    wanted.watch = [&play](const experiment::Progress& progress) { play->show(progress); };
-  }
-  auto finished = run_until_conclusive(options, wanted, stop);
-  const bool wants_lab = play && play->wants_lab();
-  play.reset();
-  if (wants_lab) return run_lab(context, {.nodes = options.nodes});
-  const ExperimentRan ran = TRY(std::move(finished));
-  if (context.format == Format::json) {
-    write_out("{}", chaos::report::results_json(ran.story));
-    if (!ran.kept.empty()) tell("the cluster's data and the nodes' logs are kept in {}\n", ran.kept);
-  } else {
-    write_out("\n");
-    options.is_auto && !options.shows_details ? print_ending(wanted, ran) : print(wanted, ran);
-  }
-  // exit_code() returns the numbers of Exit.
-  return static_cast<Exit>(chaos::check::exit_code(ran.story.results));
+  const experiment::Experiment story = TRY(story_of(options));
+  const auto plans = TRY(prepare_plans(story, "processes"));
+  return runner::Run{.plan = {.experiment = story, .network = plans.front().network},
+                     .seed = options.seed != 0 ? options.seed : std::random_device{}(),
+                     .out = options.out,
+                     .scratch = "demo",
+                     .keep = options.keep ? runner::Keep::always : runner::Keep::unless_good,
+                     .invites_redis_cli = true};
 }
 
-Exit run_demo(const Context& context, const DemoOptions& options) {
-  if (options.story != "split-brain") {
-    show_error(context.format,
-               {Code::invalid, "unknown --story '" + options.story + "'; the only story is split-brain"},
-               "rift chaos list   |   rift chaos run " + options.story);
-    return Exit::usage;
+Output trade_off_output(const runner::Report& report, const std::string& folder) {
+  Output output;
+  output.json_text(results_json(report.story));
+  output.line("{}", trade_off_text(report.story));
+  output.line("report   {}/report.html", folder);
+  output.line("replay   {}", as_typed(report.story.results.replay));
+  if (report.kept.empty()) output.line("next     {}", as_typed("rift lab --on sim"));
+  return output;
+}
+
+Exit print_ending(const DemoOptions& options, const runner::Report& report, const Console& console) {
+  const bool is_brief = options.is_auto && !options.shows_details;
+  console.print(Output().text("\n"));
+  console.print(is_brief ? trade_off_output(report, options.out) : report_output(report, options.out));
+  // The text of the details names the folder itself.
+  if (!report.kept.empty() && (is_brief || console.is_json())) {
+    std::fflush(stdout);
+    tell("the cluster's data and the nodes' logs are kept in {}\n", report.kept);
   }
-  StopSignal::block();  // end in order, so that no node and no folder stays behind
-  Stop stop;
-  const auto exit = demo(context, options, stop);
-  if (exit) return *exit;
-  if (stop.number() == 0) {
-    show_error(context.format, exit.error());
-    return Exit::usage;
+  // exit_code() returns the numbers of Exit.
+  return static_cast<Exit>(chaos::check::exit_code(report.story.results));
+}
+
+Output run_auto_demo(const DemoOptions& options, runner::Run run, const Console& console) {
+  RunProgress progress({.interrupted = "interrupted; no verdict"});
+  // The verdict rests on the load alone, so it goes on without the story.
+  if (auto story = tell_cart_story(run.plan.network, progress)) {
+    console.print(Output().line("\n{}\nNow the same under load, with thousands of requests.",
+                                chaos::report::cart_story_text(*story)));
+    std::fflush(stdout);
+    run.cart_story = std::move(*story);
+  } else if (!progress.is_stopped()) {
+    tell("the story could not be told: {}\n", story.error().detail);
   }
+  const auto report = run_until_conclusive(options, run, progress);
+  if (!report) return progress.conclude(Failed(report.error()));
+  return print_ending(options, *report, console);
+}
+
+Output run_interactive_demo(const DemoOptions& options, runner::Run run, const Console& console) {
+  experiment::Experiment& story = run.plan.experiment;
+  story.steps.clear();
+  story.length = std::chrono::hours(12);
+  story.demands = experiment::default_demands(story.keyspaces);
+  std::optional<Play> play(std::in_place, story);
+  run.interact = [&play](const experiment::Controls& controls) { play->interact(controls); };
+  const auto report = run_until_conclusive(options, run, *play);
+  const bool wants_lab = play->wants_lab();
+  const bool has_signal = play->has_signal();
+  play.reset();
+  if (wants_lab) return run_lab({.nodes = options.nodes}, console);
+  if (report) return print_ending(options, *report, console);
+  if (!has_signal) return usage_error(report.error());
   say(stderr, "interrupted; no verdict");
-  if (!options.is_auto) return Exit::done;  // a person has seen enough
-  StopSignal::die_of(stop.number());
+  return Exit::done;  // a person has seen enough
+}
+
+Output run_demo(const DemoOptions& options, const Console& console) {
+  if (options.story != "split-brain")
+    return usage_error({Code::invalid, "unknown --story '" + options.story + "'; the only story is split-brain"},
+                       "rift chaos list   |   rift chaos run " + options.story);
+  StopSignal::block();  // end in order, so that no node and no folder stays behind
+  const auto run = plan_demo(options);
+  if (!run) return usage_error(run.error());
+  return options.is_auto ? run_auto_demo(options, *run, console) : run_interactive_demo(options, *run, console);
 }
 
 }  // namespace
 
-void add_demo(CLI::App& app, Context& context) {
-  auto options = std::make_shared<DemoOptions>();
-  options->out = "rift-demo";
-  CLI::App* verb =
-      app.add_subcommand("demo", "See the CAP theorem: cp beside ap in a network partition, on real nodes");
-  verb->footer(
-      "If the machine is too busy for a verdict, --auto runs again more slowly, unless you set the times or the "
-      "rate.\n\n"
-      "Example:  rift demo --auto\n"
-      "The same in a browser:  rift lab\nMore experiments, and your own:  rift chaos --help");
-  verb->add_option("--story", options->story, "The scenario to run: split-brain")->capture_default_str();
-  verb->add_flag("--auto", options->is_auto,
-                 "Without interaction: tell the story of one cart, run a load, and write a report");
-  verb->add_flag("--details", options->shows_details,
-                 "End with all figures and latencies, not only with the trade-off");
-  CLI::Option* out =
-      verb->add_option("--out", options->out, "Directory for report.html, results.json and history.jsonl")
-          ->capture_default_str();
-  refuse_empty(out, options->out);
-  verb->add_option("--seed", options->seed,
-                   "Seed for the load and for choosing the nodes cut off with the leader (default: random)");
-  verb->add_option("--nodes", options->nodes, "Number of nodes")->check(CLI::Range(3, 9))->capture_default_str();
+Command demo_command() {
+  Command command(
+      {.name = "demo",
+       .group = HelpGroup::try_it,
+       .position = 10,
+       .summary = "See the CAP theorem: cp beside ap in a network partition, on real nodes",
+       .details =
+           "If the machine is too busy for a verdict, --auto runs again more slowly, unless you set the times or "
+           "the rate.\n",
+       .example = "rift demo --auto\n"
+                  "The same in a browser:  rift lab\n"
+                  "More experiments, and your own:  rift chaos --help"});
+  auto& options = command.runs(run_demo);
+  command.add("--story", options.story, "The scenario to run: split-brain").shows_default();
+  command.add("--auto", options.is_auto,
+              "Without interaction: tell the story of one cart, run a load, and write a report");
+  command.add("--details", options.shows_details, "End with all figures and latencies, not only with the trade-off");
+  add_out_folder(command, options.out, "Directory for report.html, results.json and history.jsonl");
+  command.add("--seed", options.seed,
+              "Seed for the load and for choosing the nodes cut off with the leader (default: random)");
+  command.add("--nodes", options.nodes, "Number of nodes").between(3, 9).shows_default();
   // The lab, which the interactive demo can open, would be out of the browser's reach.
-  verb->add_option("--network", options->network, "packets: the cut drops packets between network namespaces")
-      ->check(CLI::IsMember({"packets", "proxies"}))
-      ->needs("--auto")
-      ->capture_default_str();
-  verb->add_option("--calm", options->calm, "Time before the network partition")->capture_default_str();
-  verb->add_option("--split", options->split, "Duration of the network partition")->capture_default_str();
-  verb->add_option("--healed", options->healed, "Time after the heal")->capture_default_str();
-  verb->add_option("--rate", options->rate, "Requests per second of each client, from 1 to 1000")
-      ->capture_default_str();
-  verb->add_flag("--keep", options->keep, "Keep the cluster's data directory");
-  add_format(*verb, context);
-  verb->callback([&context, options, verb] {
-    const auto is_given = [verb](const char* name) { return verb->count(name) > 0; };
-    options->may_slow_down =
-        options->is_auto && std::ranges::none_of(std::array{"--calm", "--split", "--healed", "--rate"}, is_given);
-    context.exit = run_demo(context, *options);
-  });
+  command.add("--network", options.network, "packets: the cut drops packets between network namespaces")
+      .one_of({"packets", "proxies"})
+      .needs("--auto")
+      .shows_default();
+  command.add("--calm", options.calm, "Time before the network partition");
+  command.add("--split", options.split, "Duration of the network partition");
+  command.add("--healed", options.healed, "Time after the heal");
+  command.add("--rate", options.rate, "Requests per second of each client, from 1 to 1000");
+  for (const char* pace : {"--calm", "--split", "--healed", "--rate"})
+    command.flag(pace).shows_default().sets_if_given(options.has_own_pace);
+  command.add("--keep", options.keep, "Keep the cluster's data directory");
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

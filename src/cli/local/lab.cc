@@ -1,10 +1,10 @@
 // `rift lab`: a page in the browser, on a throw-away cluster or on one that runs.
 #include "cli/local/lab.h"
 
+#include <cstdio>
 #include <filesystem>
 
 #include <fmt/core.h>
-#include <CLI/CLI.hpp>
 
 #include "admin/bootstrap.h"
 #include "base/text.h"
@@ -15,16 +15,15 @@
 #include "chaos/lab_host/lab.h"
 #include "chaos/lab_host/sim_site.h"
 #include "chaos/live/local_cluster.h"
-#include "cli/chaos/experiment_run.h"
-#include "cli/common/empty_word.h"
-#include "cli/common/progress.h"
-#include "cli/local/scratch.h"
+#include "chaos/runner/scratch.h"
+#include "cli/chaos/experiment_choice.h"
+#include "cli/local/stop.h"
 #include "cli/local/supervise.h"
 
 namespace rift::cli {
 namespace {
 
-Result<void> found(const cluster::Plan& plan) {
+Result<void> found_lab_cluster(const cluster::Plan& plan) {
   std::vector<std::string> endpoints;
   for (const auto& node : plan.nodes) endpoints.push_back(node.listen);
   TRY(admin::found_cluster(endpoints, {.allow_teaching = true}));
@@ -33,59 +32,57 @@ Result<void> found(const cluster::Plan& plan) {
   return {};
 }
 
-void announce_lab(const Context& context, const std::string& url, const std::string& dir) {
-  if (context.format == Format::json) {
-    write_out("{{\"schema\":\"rift.lab_up/1\",\"url\":{},\"dir\":{}}}\n", json_text(url), json_text(dir));
-  } else {
-    write_out("{}\n", url);
-    tell("Open this address in a browser. Ctrl-C stops the lab.\n");
-  }
+void announce_lab(const Console& console, const std::string& url, const std::string& dir) {
+  Output output(Json{{"schema", "rift.lab_up/1"}, {"url", url}, {"dir", dir}});
+  output.line("{}", url);
+  output.note("Open this address in a browser. Ctrl-C stops the lab.");
+  console.print(output);
   std::fflush(stdout);
 }
 
-Result<void> show_simulated(const Context& context, const chaos::lab::LabOptions& options, const LabChoice& choice) {
+Result<void> show_simulated(const Console& console, const chaos::lab::LabOptions& options, const LabChoice& choice) {
   if (choice.cluster)
     return rift::fail(Code::invalid, "--on sim cannot use a running cluster; remove --name and --dir");
   const auto site = TRY(chaos::lab::open_sim_site(
       {.nodes = choice.nodes, .has_regions = choice.has_regions, .file = options.file, .course = options.course},
       choice.port));
-  announce_lab(context, site.url(), "");
+  announce_lab(console, site.url(), "");
   StopSignal::wait();
   return {};
 }
 
-Result<void> show(const Context& context, chaos::lab::LabOptions options, const ClusterChoice& cluster) {
+Result<void> show_lab(const Console& console, chaos::lab::LabOptions options, const ClusterChoice& cluster) {
   options.dir = cluster.folder();
   options.flag = cluster.flag();
   const auto lab = TRY(chaos::lab::Lab::open(std::move(options)));
-  announce_lab(context, lab->url(), cluster.folder());
+  announce_lab(console, lab->url(), cluster.folder());
   Stop stop;
   lab->run([&stop] { return stop.is_asked(); });
   return {};
 }
 
-Result<void> show_own_cluster(const Context& context, const chaos::lab::LabOptions& options, const LabChoice& choice) {
+Result<void> show_own_cluster(const Console& console, const chaos::lab::LabOptions& options, const LabChoice& choice) {
   const std::uint32_t nodes = options.file ? options.file->founders() : choice.nodes;
   const auto geography = options.file         ? options.file->geography
                          : choice.has_regions ? chaos::lab::lab_world(nodes)
                                               : chaos::fault::Geography();
-  const Scratch scratch = TRY(Scratch::make("lab"));
+  const auto scratch = TRY(chaos::runner::Scratch::make("lab"));
   tell("starting {} nodes in {}\n", nodes, scratch.path());
   auto shown = [&]() -> Result<void> {
     const auto cluster = TRY(chaos::live::LocalCluster::up({.name = "lab",
                                                             .dir = scratch.path(),
                                                             .nodes = nodes,
                                                             .node_faults = true,
-                                                            .on_listening = found,
+                                                            .on_listening = found_lab_cluster,
                                                             .on_down = [] { StopSignal::request(); },
                                                             .geography = geography}));
-    return show(context, options, {.dir = scratch.path()});
+    return show_lab(console, options, {.dir = scratch.path()});
   }();
   scratch.remove();
   return shown;
 }
 
-Result<void> lab(const Context& context, const LabChoice& choice) {
+Result<void> open_lab(const Console& console, const LabChoice& choice) {
   std::error_code error;
   chaos::lab::LabOptions options{.dir = {},
                                  .flag = {},
@@ -105,70 +102,87 @@ Result<void> lab(const Context& context, const LabChoice& choice) {
   if (options.file && options.file->founders() > chaos::lab::lab_nodes_max)
     return rift::fail(Code::invalid, fmt::format("the lab shows at most {} nodes; use `rift chaos run {}`",
                                                  chaos::lab::lab_nodes_max, choice.file));
-  if (options.file && context.format == Format::text) tell("{} is the first lesson under Course.\n", choice.file);
-  if (is_course && context.format == Format::text)
-    tell("The folder's {} under Course.\n", counted(options.course.size(), "lesson is", "lessons are"));
+  Output notes;
+  if (options.file) notes.note("{} is the first lesson under Course.", choice.file);
+  if (is_course)
+    notes.note("The folder's {} under Course.", counted(options.course.size(), "lesson is", "lessons are"));
+  console.print(notes);
   // In the simulator, each lesson of a course gets the cluster that it describes.
   if (choice.on == "sim" || (choice.on.empty() && is_course && !choice.cluster))
-    return show_simulated(context, options, choice);
+    return show_simulated(console, options, choice);
   if (is_course) {
     TRY(chaos::lab::check_one_cluster(options.course));
     options.file = options.course.front();
   }
-  if (choice.cluster) return show(context, options, *choice.cluster);
-  return show_own_cluster(context, options, choice);
+  if (choice.cluster) return show_lab(console, options, *choice.cluster);
+  return show_own_cluster(console, options, choice);
+}
+
+struct LabFlags {
+  LabChoice choice;
+  ClusterChoice named;
+  bool names_cluster = false;
+  bool has_nodes = false;
+};
+
+Output run_lab_with_flags(const LabFlags& flags, const Console& console) {
+  LabChoice choice = flags.choice;
+  if (choice.has_regions && !flags.has_nodes) choice.nodes = chaos::lab::world_nodes;
+  if (flags.names_cluster) choice.cluster = flags.named;
+  StopSignal::block();
+  return run_lab(choice, console);
 }
 
 }  // namespace
 
-Exit run_lab(const Context& context, const LabChoice& choice) {
-  const auto ran = lab(context, choice);
+Output run_lab(const LabChoice& choice, const Console& console) {
+  const auto ran = open_lab(console, choice);
   if (ran) return Exit::done;
   const Error& error = ran.error();
-  show_error(context.format, error, choice.cluster ? unreachable_hint(*choice.cluster, error) : "");
-  return error.code == Code::unreachable ? Exit::unreachable : Exit::usage;
+  Output output = usage_error(error, choice.cluster ? unreachable_hint(*choice.cluster, error) : "");
+  if (error.code == Code::unreachable) output.exit = Exit::unreachable;
+  return output;
 }
 
-void add_lab(CLI::App& app, Context& context) {
-  const auto choice = std::make_shared<LabChoice>();
-  const auto cluster = std::make_shared<ClusterChoice>();
-  CLI::App* verb = app.add_subcommand("lab", "Learn CAP in a browser: a story, a course, and faults of your own");
-  verb->footer(
-      "Starts a temporary cluster and prints the URL to open. To learn or teach, use the simulator:\n"
-      "it has every lesson, and shows each message.\n"
-      "Example:  rift lab --on sim   |   rift lab --regions   |   rift lab my-course/");
-  CLI::Option* file = verb->add_option(
-      "file", choice->file,
+Command lab_command() {
+  Command command({.name = "lab",
+                   .group = HelpGroup::try_it,
+                   .position = 20,
+                   .summary = "Learn CAP in a browser: a story, a course, and faults of your own",
+                   .details =
+                       "Starts a temporary cluster and prints the URL to open. To learn or teach, use the simulator:\n"
+                       "it has every lesson, and shows each message.",
+                   .example = "rift lab --on sim   |   rift lab --regions   |   rift lab my-course/"});
+  auto& flags = command.runs(run_lab_with_flags);
+  LabChoice& choice = flags.choice;
+  command.add(
+      "file", choice.file,
       "Experiment file that defines the cluster and the first lesson, or a folder of such files: your own course");
-  verb->add_option(
-          "--on", choice->on,
-          "processes (default): real nodes; sim (default for a folder): the simulator, which can pause and rewind")
-      ->check(CLI::IsMember({"processes", "sim"}));
+  command
+      .add("--on", choice.on,
+           "processes (default): real nodes; sim (default for a folder): the simulator, which can pause and rewind")
+      .one_of({"processes", "sim"});
   // RIFT_CLUSTER does not count: nobody should put load on a cluster without naming it.
-  CLI::Option* name = verb->add_option("--name", cluster->name, "Use the running local cluster with this name");
-  CLI::Option* dir = verb->add_option("--dir", cluster->dir, "Use the running local cluster in this directory");
-  verb->add_option("--nodes", choice->nodes, "Number of nodes in the temporary cluster")
-      ->check(CLI::Range(3, 9))
-      ->capture_default_str()
-      ->excludes(file, name, dir);
-  verb->add_flag("--regions", choice->has_regions, "Spread the nodes (default: 9) over Virginia, Frankfurt and Sydney")
-      ->excludes(name, dir);
-  verb->add_option("--port", choice->port, "Port of the page on 127.0.0.1 (default: a free one)");
-  refuse_empty(
-      verb->add_option("--out", choice->out, "Directory for saved experiments and their report")->capture_default_str(),
-      choice->out);
-  name->check([](const std::string& text) {
-    const auto fits = cluster::check_name(text);
-    return fits ? std::string() : fits.error().detail;
-  });
-  refuse_empty(dir, "a temporary cluster");
-  add_format(*verb, context);
-  verb->callback([&context, choice, cluster, name, dir, verb] {
-    if (choice->has_regions && verb->count("--nodes") == 0) choice->nodes = chaos::lab::world_nodes;
-    if (name->count() + dir->count() > 0) choice->cluster = *cluster;
-    StopSignal::block();
-    context.exit = run_lab(context, *choice);
-  });
+  command.add("--name", flags.named.name, "Use the running local cluster with this name")
+      .checked_by(cluster::check_name)
+      .sets_if_given(flags.names_cluster);
+  command.add("--dir", flags.named.dir, "Use the running local cluster in this directory")
+      .not_empty("a temporary cluster")
+      .sets_if_given(flags.names_cluster);
+  command.add("--nodes", choice.nodes, "Number of nodes in the temporary cluster")
+      .between(3, 9)
+      .shows_default()
+      .sets_if_given(flags.has_nodes)
+      .excludes("file")
+      .excludes("--name")
+      .excludes("--dir");
+  command.add("--regions", choice.has_regions, "Spread the nodes (default: 9) over Virginia, Frankfurt and Sydney")
+      .excludes("--name")
+      .excludes("--dir");
+  command.add("--port", choice.port, "Port of the page on 127.0.0.1 (default: a free one)");
+  add_out_folder(command, choice.out, "Directory for saved experiments and their report");
+  command.add_format();
+  return command;
 }
 
 }  // namespace rift::cli

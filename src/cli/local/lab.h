@@ -2,9 +2,12 @@
 // stop signal. Main thread only. Call StopSignal::block() before the first thread starts.
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <string>
 
-#include "cli/commands.h"
+#include "cli/command/console.h"
+#include "cli/common/cluster_choice.h"
 
 namespace rift::cli {
 
@@ -17,6 +20,6 @@ struct LabChoice {
   std::string on{};          // "processes" or "sim"; empty: the latter only for a course
   bool has_regions = false;  // of a throw-away cluster without a file
 };
-Exit run_lab(const Context& context, const LabChoice& choice);
+Output run_lab(const LabChoice& choice, const Console& console);
 
 }  // namespace rift::cli

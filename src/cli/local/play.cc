@@ -14,7 +14,7 @@
 #include "chaos/fault/where.h"
 #include "chaos/report/costs.h"
 #include "chaos/report/words.h"
-#include "cli/common/output.h"
+#include "cli/command/streams.h"
 #include "cli/local/supervise.h"
 
 namespace rift::cli {
@@ -76,7 +76,8 @@ class Play::RawTerminal {
 };
 
 Play::Play(const chaos::experiment::Experiment& experiment)
-    : experiment_(experiment),
+    : RunProgress(Options()),
+      experiment_(experiment),
       terminal_(std::make_unique<RawTerminal>()),
       costs_(chaos::experiment::watch_costs(experiment)) {
   say(stdout,
@@ -127,12 +128,18 @@ void Play::count(const chaos::experiment::Progress& progress) {
   }
 }
 
-void Play::show(const chaos::experiment::Progress& progress) {
+void Play::on_progress(const chaos::experiment::Progress& progress) {
   count(progress);
   for (std::string& told : costs_.follow(*progress.history, is_whole(progress))) told_.push_back(std::move(told));
   if (told_.size() > costs_shown) told_.erase(told_.begin(), told_.end() - costs_shown);
   draw(progress);
   if (progress.phase != "checking") numbers_.clear();  // the last frame repeats them
+}
+
+void Play::on_end(const chaos::experiment::Outcome* outcome) {
+  if (outcome == nullptr) return;
+  const Duration length = outcome->timeline.end.time_since_epoch();
+  on_progress({.at = length, .length = length, .phase = "checked", .history = &outcome->history, .outcome = outcome});
 }
 
 // Only the replicas' final state shows a loss to a write that no client saw succeed, and only the

@@ -8,19 +8,21 @@
 
 #include "chaos/check/cost_watch.h"
 #include "chaos/experiment/run.h"
+#include "cli/chaos/run_progress.h"
 
 namespace rift::cli {
 
-class Play {
+class Play final : public RunProgress {
  public:
   explicit Play(const chaos::experiment::Experiment& experiment);
-  ~Play();
+  ~Play() override;
   Play(const Play&) = delete;
   Play& operator=(const Play&) = delete;
 
-  // Call these from the run (chaos::experiment::RunOptions).
+  // Call this from the run (chaos::experiment::RunOptions).
   void interact(const chaos::experiment::Controls& controls);
-  void show(const chaos::experiment::Progress& progress);
+  void on_progress(const chaos::experiment::Progress& progress) override;
+  void on_end(const chaos::experiment::Outcome* outcome) override;
   // The user has stopped the run to go on in the lab.
   bool wants_lab() const { return wants_lab_; }
 

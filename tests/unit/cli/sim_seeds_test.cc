@@ -1,6 +1,5 @@
 #include "cli/chaos/sim_seeds.h"
 
-#include <chrono>
 #include <cstdio>
 #include <fstream>
 #include <iterator>
@@ -10,7 +9,6 @@
 
 #include "tests/json_schema.h"
 #include "tests/places.h"
-#include "tests/unit/cluster/folder.h"
 
 namespace rift::cli {
 namespace {
@@ -22,19 +20,17 @@ struct SeedsRun {
   json value;
 };
 
-// Simulates one seed. `program` runs in place of the process that is to run it again.
-SeedsRun simulate(const std::string& program) {
-  const SeedsOptions options{.storm = "1s", .storm_time = std::chrono::seconds(1), .extra = {}, .program = program};
+SeedsRun print_tally(const chaos::runner::StormTally& tally) {
   testing::internal::CaptureStdout();
   SeedsRun ran;
-  ran.exit = sim_seeds({.format = Format::json}, options);
+  ran.exit = Console(Format::json).print(tally_output(tally, {}, "1s"));
   std::fflush(stdout);
   ran.value = json::parse(testing::internal::GetCapturedStdout(), nullptr, false);
   return ran;
 }
 
 TEST(SimSeeds, AreInconclusiveIfTheNewProcessGivesNoTrace) {
-  const SeedsRun ran = simulate("/bin/false");
+  const SeedsRun ran = print_tally({.passed = 1, .is_compared = false});
   EXPECT_EQ(ran.exit, Exit::not_done);
   EXPECT_TRUE(ran.value.at("trace_repeatable").is_null()) << ran.value;
   std::ifstream file(places::source_dir() + "/docs/schemas/sim.json");
@@ -43,8 +39,7 @@ TEST(SimSeeds, AreInconclusiveIfTheNewProcessGivesNoTrace) {
 }
 
 TEST(SimSeeds, AreAViolationIfTheNewProcessGivesAnotherTrace) {
-  const cluster::test::Folder folder;
-  const SeedsRun ran = simulate(folder.write("program", "#!/bin/sh\necho 0\n", /*executable=*/true));
+  const SeedsRun ran = print_tally({.passed = 1, .is_repeatable = false, .is_compared = true});
   EXPECT_EQ(ran.exit, Exit::violation);
   EXPECT_EQ(ran.value.at("trace_repeatable"), false);
 }

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace rift::cli {
+namespace rift::chaos::runner {
 
 class Scratch {
  public:
@@ -22,4 +22,4 @@ class Scratch {
   std::string path_;
 };
 
-}  // namespace rift::cli
+}  // namespace rift::chaos::runner

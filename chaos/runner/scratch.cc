@@ -1,11 +1,11 @@
-#include "cli/local/scratch.h"
+#include "chaos/runner/scratch.h"
 
 #include <unistd.h>
 
 #include <cstdlib>
 #include <filesystem>
 
-namespace rift::cli {
+namespace rift::chaos::runner {
 
 Result<Scratch> Scratch::make(const std::string& name) {
   constexpr std::size_t parent_bytes_max = 64;
@@ -27,4 +27,4 @@ bool Scratch::remains_unless_empty() const {
   return ::rmdir(path_.c_str()) != 0 && std::filesystem::exists(path_, ignored);
 }
 
-}  // namespace rift::cli
+}  // namespace rift::chaos::runner
