@@ -35,6 +35,7 @@ rift_module(raft)
 rift_module(causal)
 rift_module(rows)
 rift_module(table      COLD)
+rift_module(pairs      COLD HOT csv_row json_pair pair_file pair_table PRIVATE nlohmann_json::nlohmann_json)
 rift_module(kv         DEPS env topology)
 rift_module(access     DEPS topology PRIVATE OpenSSL::Crypto)
 rift_module(history    DEPS env topology kv)
@@ -103,9 +104,8 @@ rift_module(chaos_runner COLD DIR chaos/runner
                          DEPS cluster chaos_check chaos_experiment chaos_live chaos_report chaos_run chaos_search chaos_storm
                               chaos_stores)
 target_compile_definitions(rift_chaos_runner PRIVATE RIFT_VERSION="${PROJECT_VERSION}")
-rift_module(cli COLD HOT import_export/csv_row import_export/json_pair import_export/pair_file import_export/pair_table
-                         data/read_text
-                DEPS rows table env topology kv access health caller client transport server admin cluster backup bench history
+rift_module(cli COLD HOT data/read_text
+                DEPS rows table pairs env topology kv access health caller client transport server admin cluster backup bench history
                      chaos_check chaos_fault chaos_load chaos_experiment chaos_live chaos_report chaos_run chaos_storm
                      chaos_lab chaos_lab_host chaos_runner chaos_search chaos_stores
                 PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json rift_edit)

@@ -1,6 +1,7 @@
 // The keys that make an experiment a lesson: its question, `shows` and [[client]].
 #include <algorithm>
 
+#include "base/node_name.h"
 #include "chaos/check/elements.h"
 #include "chaos/experiment/table.h"
 
@@ -100,7 +101,7 @@ Result<fault::Selector> read_client_node(Table& table, const Experiment& experim
   std::string word;
   TRY(table.text("node", word));
   fault::Selector node;
-  node.node = fault::parse_node_name(word).value_or(NodeId());
+  node.node = parse_node_name(word).value_or(NodeId());
   node.role = word == "leader" ? fault::Role::leader : word == "follower" ? fault::Role::follower : fault::Role::node;
   const bool has_leader = std::ranges::count(experiment.keyspaces, Mode::cp, &topology::KeyspaceSpec::mode) > 0;
   const bool is_known = node.node != NodeId() && node.node.value() <= experiment.nodes;

@@ -1,4 +1,5 @@
 // The size of the cluster, the tables [[region]], and [round_trip].
+#include "base/node_name.h"
 #include "chaos/experiment/regions.h"
 #include "chaos/experiment/table.h"
 
@@ -17,7 +18,7 @@ Result<fault::Nodes> read_region_nodes(Table& table, const fault::Geography& geo
   if (!node->is_text()) return table.wrong(*node, form);
   fault::Nodes nodes;
   for (const std::string_view name : split_list(std::get<std::string>(node->value), ',')) {
-    const auto id = fault::parse_node_name(name);
+    const auto id = parse_node_name(name);
     if (!id) return table.wrong(*node, form);
     if (std::ranges::count(nodes, *id) > 0) return table.wrong(*node, to_string(*id) + " is named twice");
     if (id->value() > nodes_max) return table.wrong(*node, fmt::format("an experiment has only n1 to n{}", nodes_max));

@@ -1,13 +1,13 @@
 #include "chaos/fault/where.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include <fmt/core.h>
 
 #include "base/limits.h"
 #include "base/nearest.h"
+#include "base/node_name.h"
 #include "base/text.h"
 
 namespace rift::chaos::fault {
@@ -222,14 +222,6 @@ Result<Selector> parse_selector(std::string_view text, const Geography& geograph
     return fail(Code::invalid, word->role == Role::owner ? "expected the form owner(KEYSPACE,KEY)"
                                                          : fmt::format("expected the form {}(KEYSPACE)", name));
   return selector;
-}
-
-std::optional<NodeId> parse_node_name(std::string_view text) {
-  std::uint32_t number = 0;
-  if (!text.starts_with('n') && !text.starts_with('N')) return std::nullopt;
-  const auto [end, error] = std::from_chars(text.data() + 1, text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number == 0) return std::nullopt;
-  return NodeId(number);
 }
 
 bool is_selector_word(std::string_view word) {

@@ -71,8 +71,7 @@ Result<Where> parse_where(std::string_view text, const Geography& geography = {}
 // The same for one word.
 Result<Selector> parse_selector(std::string_view text, const Geography& geography,
                                 const std::vector<Region>& services = {});
-std::optional<NodeId> parse_node_name(std::string_view text);  // "n3"
-bool is_selector_word(std::string_view word);                  // a node or a role, in small letters
+bool is_selector_word(std::string_view word);  // a node or a role, in small letters
 
 // The state of the cluster when a fault is due.
 struct Facts {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "base/node_name.h"
 #include "chaos/fault/kind.h"
 #include "chaos/live/network.h"
 #include "cluster/control.h"
@@ -136,7 +137,7 @@ Result<void> read_link(const json& link, std::vector<Trouble>& troubles) {
 
 Result<void> read_node(const json& report, Situation& situation) {
   const std::string name = report.at("node");
-  const NodeId node = TRY(live::parse_node(name));
+  const NodeId node = TRY(parse_node(name));
   situation.nodes.push_back(node);
   if (report.at("state") == "stopped") situation.troubles.push_back({"kill " + name, fault::Kill{{node}}});
   if (report.at("state") == "paused") situation.troubles.push_back({"pause " + name, fault::Pause{{node}}});
@@ -150,7 +151,7 @@ Result<fault::Geography> read_geography(const json& network) {
   fault::Geography geography;
   for (const json& region : network.value("regions", json::array())) {
     geography.regions.push_back({.name = region.at("name"), .nodes = {}});
-    for (const json& node : region.at("nodes")) geography.regions.back().nodes.push_back(TRY(live::parse_node(node)));
+    for (const json& node : region.at("nodes")) geography.regions.back().nodes.push_back(TRY(parse_node(node)));
   }
   for (const json& trip : network.value("round_trips", json::array()))
     geography.round_trips[trip.at("between").get<std::pair<std::string, std::string>>()] =

@@ -111,7 +111,6 @@ Result<Groups> parse_groups(const std::string& text, const fault::Geography& geo
                             std::vector<NodeId> nodes = {});
 // A node, the nodes of a region, or "c".
 Result<std::vector<NodeId>> parse_place(const std::string& text, const fault::Geography& geography);
-Result<NodeId> parse_node(const std::string& text);  // "n3" or "3"
-std::string to_string(const Groups& groups);         // "{n1 n2} {n3 n4 n5}"
+std::string to_string(const Groups& groups);  // "{n1 n2} {n3 n4 n5}"
 
 }  // namespace rift::chaos::live

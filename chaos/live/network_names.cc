@@ -34,11 +34,6 @@ bool has_role(const std::optional<fault::Selector>& selector, fault::Role role) 
 
 }  // namespace
 
-Result<NodeId> parse_node(const std::string& text) {
-  if (const auto node = fault::parse_node_name(text.starts_with('n') ? text : 'n' + text)) return *node;
-  return rift::fail(Code::invalid, fmt::format("'{}' is not a node name; use n1, n2, ...", text));
-}
-
 Result<std::vector<NodeId>> parse_place(const std::string& text, const fault::Geography& geography) {
   const auto selector = selector_of(text, geography);
   std::string names;

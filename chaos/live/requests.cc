@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/node_name.h"
 #include "chaos/fault/kind.h"
 
 namespace rift::chaos::live {

@@ -1,4 +1,4 @@
-set(fuzzed_modules wire rpc history access rows engine redis chaos_experiment chaos_search)
+set(fuzzed_modules wire rpc history access rows pairs engine redis chaos_experiment chaos_search)
 file(GLOB targets CONFIGURE_DEPENDS "*targets.cc" support.cc "${CMAKE_SOURCE_DIR}/tests/unit/redis/port_support.cc")
 
 if(NOT RIFT_FUZZ)
@@ -9,9 +9,7 @@ endif()
 
 # Of the large modules, only the files with parsers are compiled.
 set(in_src api/raw_messages server/config server/config_keys server/http_request backup/layer_file backup/manifest
-           backup/records cli/admin/invitation cli/data/context_text cli/data/txn_text cli/import_export/csv_row
-           cli/import_export/json_pair cli/import_export/pair_file cli/import_export/pair_table cli/import_export/table_edges
-           cli/import_export/redis_file cli/command/json)
+           backup/records cli/admin/invitation cli/data/context_text cli/data/txn_text cli/command/json)
 set(in_chaos lab/body lab/sim/scenario lab_host/gate live/network_names live/packet record/redis_dialogue
              record/redis_operations record/reply_reader stores/protocol stores/recipe)
 foreach(folder src chaos)

@@ -23,12 +23,12 @@
 #include "cli/admin/invitation.h"
 #include "cli/data/context_text.h"
 #include "cli/data/txn_text.h"
-#include "cli/import_export/csv_row.h"
-#include "cli/import_export/json_pair.h"
 #include "history/document.h"
 #include "history/lines.h"
 #include "kv/position.h"
 #include "kv/token.h"
+#include "pairs/csv_row.h"
+#include "pairs/json_pair.h"
 #include "redis/value.h"
 #include "riftkv/v1/admin.pb.h"
 #include "rpc/admin_messages.h"
@@ -292,8 +292,8 @@ bool expressions(ByteView bytes) {
   std::set<std::string> ignored;
   const auto address = parse_address(text);
   ASSERT(!address || parse_address(to_string(*address)) == *address);
-  static_cast<void>(cli::CsvRow(',').add(text, "\n"));
-  return any({cli::parse_txn(statements).has_value(), cli::pair_of_json(text, ignored).has_value(),
+  static_cast<void>(pairs::CsvRow(',').add(text, "\n"));
+  return any({cli::parse_txn(statements).has_value(), pairs::pair_of_json(text, ignored).has_value(),
               cli::parse_context(text).has_value(), cli::parse_invitation(text).has_value(),
               parse_token(text).has_value(), parse_watch_position(text).has_value(), parse_duration(text).has_value(),
               parse_rate(text).has_value(), address.has_value(), chaos::fault::parse_where(text).has_value(),
@@ -436,7 +436,7 @@ bool imports(ByteView bytes) {
   std::string line = R"({"key":"k","value":)" + std::string(depth, '[') + take_word(json_words, bytes);
   line.append(depth, ']').append(bytes).append("}");
   std::set<std::string> ignored;
-  return cli::pair_of_json(line, ignored).has_value();
+  return pairs::pair_of_json(line, ignored).has_value();
 }
 
 Seeds import_seeds() { return {std::string(2, '\0'), "\1\1", "\2\4,\"ttl\":\"1s\""}; }

@@ -10,7 +10,7 @@
 #include "chaos/search/points.h"
 #include "chaos/stores/protocol.h"
 #include "chaos/stores/recipe.h"
-#include "cli/import_export/pair_file.h"
+#include "pairs/pair_file.h"
 #include "tests/fuzz/support.h"
 
 namespace rift::fuzz {
@@ -163,9 +163,9 @@ bool pair_files(ByteView bytes) {
   if (bytes.empty()) return false;
   constexpr std::array forms = {"", "csv", "tsv", "jsonl"};
   const std::size_t choice = static_cast<unsigned char>(bytes.front());
-  const auto layout = (choice & 8U) != 0 ? cli::PairLayout{.key = "a.0.b", .is_whole = true} : cli::PairLayout();
-  auto file = cli::PairFile::open({.path = file_with(bytes.substr(1)), .is_exact = (choice & 4U) != 0},
-                                  forms.at(choice % forms.size()), layout);
+  const auto layout = (choice & 8U) != 0 ? pairs::PairLayout{.key = "a.0.b", .is_whole = true} : pairs::PairLayout();
+  auto file = pairs::PairFile::open({.path = file_with(bytes.substr(1)), .is_exact = (choice & 4U) != 0},
+                                    forms.at(choice % forms.size()), layout);
   if (!file) return false;
   auto pair = file->next();
   while (pair && *pair) pair = file->next();

@@ -95,6 +95,8 @@ std::string advice_for_missing_replicas(const topology::Catalog& map, const std:
 
 // Always explains the consequences first. Acts only with --accept-loss.
 Output run_recover(const RecoverOptions& options, const Console& console) {
+  if (!options.damaged && options.lost.empty())  // --damaged=false
+    return usage_error({Code::invalid, "--lost is required"}, "rift members recover --help");
   const auto members = members_of(options);
   if (!members) return refusal(members.error(), unreachable_hint(options.target, members.error()));
   if (options.damaged) return recover_damaged(options, *members, console);
@@ -116,7 +118,7 @@ Output run_recover(const RecoverOptions& options, const Console& console) {
 }
 
 void require_lost_unless_damaged(Command& command, const Words& words) {
-  const auto is_damaged = [](const std::string& word) { return word == "--damaged" || word == "--damaged=true"; };
+  const auto is_damaged = [](const std::string& word) { return word.starts_with("--damaged"); };
   command.flag("--lost").is_required = std::ranges::none_of(words, is_damaged);
 }
 

@@ -7,9 +7,8 @@
 #include "bench/failure.h"
 #include "chaos/runner/scratch.h"
 #include "cli/bench/sorted_json.h"
-#include "cli/chaos/experiment_run.h"
 #include "cli/command/command.h"
-#include "cli/local/supervise.h"
+#include "cli/local/stop.h"
 
 namespace rift::cli {
 namespace {

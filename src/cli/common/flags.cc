@@ -44,6 +44,16 @@ Flag& add_ttl(Command& command, std::string& ttl, std::string_view help) {
   return command.add("--ttl", ttl, help).checked_by(is_ttl);
 }
 
+void add_text_options(Command& command, pairs::TextOptions& options, std::string_view file_help) {
+  command.add("--file", options.path, file_help).not_empty("no file");
+  command
+      .add("--encoding", options.encoding,
+           "Encoding of the file, as listed by `iconv -l` (default: detect UTF-8 or UTF-16)")
+      .not_empty("UTF-8 or UTF-16");
+  command.add("--exact", options.is_exact,
+              "Accept input that looks like a mistake, such as binary data or a key that ends in a space");
+}
+
 Result<void> is_duration(const std::string& text) {
   TRY(parse_duration(text));
   return {};

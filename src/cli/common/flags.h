@@ -5,6 +5,7 @@
 
 #include "base/units.h"
 #include "cli/command/command.h"
+#include "pairs/text_options.h"
 
 namespace rift::cli {
 
@@ -15,6 +16,8 @@ Flag& add_level(Command& command, std::string& level, std::string_view help = {}
 // Makes a flag for a level accept "quorum" and any letter case.
 Flag& as_level(Flag& flag);
 Flag& add_ttl(Command& command, std::string& ttl, std::string_view help);
+// Adds --file, --encoding and --exact.
+void add_text_options(Command& command, pairs::TextOptions& options, std::string_view file_help);
 
 // For Flag::checked_by().
 Result<void> is_duration(const std::string& text);

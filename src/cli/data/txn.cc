@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include "cli/common/text_options.h"
+#include "cli/common/flags.h"
 #include "cli/data/data_command.h"
 #include "cli/data/data_hints.h"
 #include "cli/data/txn_text.h"
@@ -14,7 +14,7 @@ namespace {
 
 struct TxnOptions : DataOptions {
   std::string request_id;
-  TextOptions file;
+  pairs::TextOptions file;
   std::vector<std::string> lines;
   bool checks = false;
 };
@@ -25,9 +25,9 @@ Result<std::vector<Statement>> statements_of(const TxnOptions& options) {
   if (!statements.empty() && !options.file.path.empty())
     return rift::fail(Code::invalid, "pass the statements either as arguments or with --file, not both");
   if (!statements.empty()) return statements;
-  TextOptions source = options.file;
+  pairs::TextOptions source = options.file;
   if (source.path.empty()) source.path = "-";
-  TextFile file = TRY(open_text(source));
+  TextFile file = TRY(pairs::open_text(source));
   while (auto line = TRY(file.next()))
     statements.push_back({.text = std::move(line->text), .origin = fmt::format("{}:{}", file.name(), file.lines())});
   return statements;

@@ -8,11 +8,10 @@
 #include "cli/command/streams.h"
 #include "cli/common/flags.h"
 #include "cli/common/target.h"
-#include "cli/common/text_options.h"
 #include "cli/data/data_hints.h"
 #include "cli/import_export/mput_load.h"
 #include "cli/import_export/mput_report.h"
-#include "cli/import_export/pair_file.h"
+#include "pairs/pair_file.h"
 #include "rows/page.h"
 
 namespace rift::cli {
@@ -23,42 +22,43 @@ struct MputOptions {
   std::string keyspace;
   std::string level;
   std::string ttl;
-  TextOptions file;
+  pairs::TextOptions file;
   std::string file_format;
-  PairLayout layout;
+  pairs::PairLayout layout;
   bool has_header = false;
   bool has_no_header = false;
   std::vector<std::string> pairs;
   bool is_import = false;
 };
 
-Result<Pair> pair_of(const std::string& text, bool is_exact) {
+Result<pairs::Pair> pair_of(const std::string& text, bool is_exact) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0)
     return rift::fail(Code::invalid, "'" + text.substr(0, 64) + "' is not a KEY=VALUE pair");
-  if (!is_exact && has_blank_end(std::string_view(text).substr(0, equals)))
+  if (!is_exact && pairs::has_blank_end(std::string_view(text).substr(0, equals)))
     return rift::fail(Code::invalid,
                       fmt::format("the key '{}' begins or ends with whitespace; use --exact if that is intended",
                                   text.substr(0, equals)));
-  return Pair{.key = text.substr(0, equals), .value = text.substr(equals + 1), .ttl = {}};
+  return pairs::Pair{.key = text.substr(0, equals), .value = text.substr(equals + 1), .ttl = {}};
 }
 
 // An export has several rows for a large Redis collection. True for all but the last of them.
-bool is_unfinished(const Pair& pair) { return !pair.rows.empty() && pair.value == rows::incomplete_value; }
+bool is_unfinished(const pairs::Pair& pair) { return !pair.rows.empty() && pair.value == rows::incomplete_value; }
 
 // The pairs to put: those of the file, then those of the command line.
 class PairSource {
  public:
   static Result<PairSource> create(const MputOptions& options) {
     PairSource source;
-    PairLayout layout = options.layout;
+    pairs::PairLayout layout = options.layout;
     if (options.has_header || options.has_no_header) layout.has_header = options.has_header;
     layout.only_warns = !options.is_import;  // mput has always stored such rows
-    if (!options.file.path.empty()) source.file_ = TRY(PairFile::open(options.file, options.file_format, layout));
+    if (!options.file.path.empty())
+      source.file_ = TRY(pairs::PairFile::open(options.file, options.file_format, layout));
     for (const std::string& text : options.pairs) source.pairs_.push_back(TRY(pair_of(text, options.file.is_exact)));
     // Reads everything once, so that a mistake is found before anything is put.
     bool is_cut = false;
-    TRY(source.for_each([&](const Pair& pair) {
+    TRY(source.for_each([&](const pairs::Pair& pair) {
       ++source.size_;
       is_cut = is_unfinished(pair);
     }));
@@ -81,7 +81,7 @@ class PairSource {
         take(std::move(*pair));
       }
     }
-    for (const Pair& pair : pairs_) take(Pair(pair));
+    for (const pairs::Pair& pair : pairs_) take(pairs::Pair(pair));
     return {};
   }
 
@@ -89,26 +89,26 @@ class PairSource {
   void check_for(topology::Merge merge) { merge_ = merge; }
 
   // Checks each row, and counts those that replace an earlier one under this merge policy.
-  Result<Repeats> survey(topology::Merge merge) {
+  Result<pairs::Repeats> survey(topology::Merge merge) {
     const bool replaces = file_ && merge == topology::Merge::lww;
     const std::uint64_t compared = replaces ? size_ - pairs_.size() : 0;
-    RepeatedKeys keys({.rows = compared});
+    pairs::RepeatedKeys keys({.rows = compared});
     while (keys.begin_pass()) {
       std::uint64_t row = 0;
-      TRY(for_each([&](const Pair& pair) {
+      TRY(for_each([&](const pairs::Pair& pair) {
         if (row++ < compared && !is_unfinished(pair)) keys.add(pair.key, file_->lines());
       }));
     }
     return keys.repeats();
   }
 
-  const std::optional<PairFile>& file() const { return file_; }
+  const std::optional<pairs::PairFile>& file() const { return file_; }
   std::uint64_t size() const { return size_; }
 
  private:
-  std::optional<PairFile> file_;
+  std::optional<pairs::PairFile> file_;
   std::optional<topology::Merge> merge_;
-  std::vector<Pair> pairs_;
+  std::vector<pairs::Pair> pairs_;
   std::uint64_t size_ = 0;
 };
 
@@ -148,7 +148,7 @@ Output run_mput(const MputOptions& options, const Console& console) {
                  .is_watched = console.shows_progress(),
                  .merge = merge},
                 report);
-  const auto read = source.for_each([&](Pair pair) { load.add(std::move(pair)); });
+  const auto read = source.for_each([&](pairs::Pair pair) { load.add(std::move(pair)); });
   load.put();
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - start;
   Output output = report.end({.keyspace = options.keyspace,

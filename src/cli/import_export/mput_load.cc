@@ -8,7 +8,6 @@
 #include "base/printable.h"
 #include "base/text.h"
 #include "cli/command/streams.h"
-#include "cli/import_export/csv_row.h"
 
 namespace rift::cli {
 namespace {
@@ -41,7 +40,7 @@ void convert_put(caller::Operation& put, topology::Merge merge) {
 
 }  // namespace
 
-Result<void> check_for_import(const Pair& pair, topology::Merge merge) {
+Result<void> check_for_import(const pairs::Pair& pair, topology::Merge merge) {
   const bool merges = merge != topology::Merge::lww;
   const std::size_t value_max = merges ? limits::merged_bytes_max : limits::value_bytes_max;
   if (pair.key.size() > limits::key_bytes_max || pair.value.size() > value_max)
@@ -59,7 +58,7 @@ Result<void> check_for_import(const Pair& pair, topology::Merge merge) {
 MputLoad::MputLoad(Client& client, Options options, MputReport& report)
     : client_(client), options_(std::move(options)), report_(report), shown_at_(Clock::now()) {}
 
-void MputLoad::add(Pair pair) {
+void MputLoad::add(pairs::Pair pair) {
   const std::size_t bytes = pair.key.size() + pair.value.size() + pair.rows.size();
   if (keys_.size() == batch_keys_max || bytes_ + bytes > batch_bytes_max || keys_.contains(pair.key)) put();
   keys_.insert(pair.key);

@@ -9,13 +9,13 @@
 
 #include "cli/common/target.h"
 #include "cli/import_export/mput_report.h"
-#include "cli/import_export/pair.h"
 #include "client/client.h"
+#include "pairs/pair.h"
 
 namespace rift::cli {
 
 // Finds what a keyspace with this policy would refuse, whatever it holds.
-Result<void> check_for_import(const Pair& pair, topology::Merge merge);
+Result<void> check_for_import(const pairs::Pair& pair, topology::Merge merge);
 
 class MputLoad {
  public:
@@ -32,7 +32,7 @@ class MputLoad {
 
   // Puts the batch first if it is full or has the same key: the last value of a key must win.
   // For a counter, the pair must have passed check_for_import().
-  void add(Pair pair);
+  void add(pairs::Pair pair);
   // Puts the pairs that add() still keeps. Call this after the last add().
   void put();
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "cli/command/console.h"
-#include "cli/import_export/repeated_keys.h"
 #include "client/client.h"
+#include "pairs/repeated_keys.h"
 
 namespace rift::cli {
 
@@ -22,8 +22,8 @@ class MputReport {
     std::string keyspace;
     double seconds = 0;
     std::uint64_t lines = 0;  // lines of the file
-    std::string summary;      // PairFile::summary()
-    Repeats repeats{};
+    std::string summary;      // pairs::PairFile::summary()
+    pairs::Repeats repeats{};
   };
   // The totals and the exit code.
   Output end(const RunInfo& run) const;

@@ -15,9 +15,9 @@
 
 #include "base/text.h"
 #include "base/text_file.h"
-#include "cli/import_export/csv_row.h"
 #include "cli/shell/completion.h"
 #include "cluster/process_control.h"
+#include "pairs/csv_row.h"
 
 namespace rift::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/import_export/table_edges.h"
+#include "pairs/table_edges.h"
 
 #include <algorithm>
 #include <array>
@@ -9,9 +9,9 @@
 
 #include "base/printable.h"
 #include "base/text.h"
-#include "cli/import_export/csv_row.h"
+#include "pairs/csv_row.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 namespace {
 
 constexpr std::size_t shown_cell_bytes = 40;
@@ -67,4 +67,4 @@ std::optional<TableEdges::Doubt> TableEdges::total() const {
   return row.doubt(named_total_ && is_sum);
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

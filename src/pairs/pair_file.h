@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/text_file.h"
-#include "cli/common/text_options.h"
-#include "cli/import_export/pair.h"
-#include "cli/import_export/pair_table.h"
-#include "cli/import_export/table_edges.h"
+#include "pairs/pair.h"
+#include "pairs/pair_table.h"
+#include "pairs/table_edges.h"
+#include "pairs/text_options.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 // Whether the text begins or ends with a blank, which is a mistake in most keys.
 bool has_blank_end(std::string_view text);
@@ -59,4 +59,4 @@ class PairFile {
   std::uint64_t first_blank_value_ = 0;   // line of the first such value
 };
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

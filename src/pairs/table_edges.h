@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "cli/import_export/pair.h"
+#include "pairs/pair.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 class TableEdges {
  public:
@@ -39,4 +39,4 @@ class TableEdges {
   double sum_ = 0;
 };
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace rift::cli {
+namespace rift::pairs {
 
 struct RedisFileGuess {
   std::string_view separators;  // between key and value, in the format that the file would have
@@ -16,4 +16,4 @@ struct RedisFileGuess {
 // Returns nothing for any other file.
 std::optional<std::string> describe_redis_file(std::string_view head, const RedisFileGuess& guess);
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

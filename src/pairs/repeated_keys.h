@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace rift::cli {
+namespace rift::pairs {
 
 struct Repeats {
   std::uint64_t rows = 0;
@@ -36,4 +36,4 @@ class RepeatedKeys {
   Repeats repeats_;
 };
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

@@ -1,10 +1,10 @@
-#include "cli/import_export/repeated_keys.h"
+#include "pairs/repeated_keys.h"
 
 #include <algorithm>
 
 #include "base/hash.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 RepeatedKeys::RepeatedKeys(const Options& options)
     : passes_(options.rows / (options.pass_rows_max + 1) + 1), slots_(options.rows / passes_ * 3 / 2 + 64) {}
@@ -32,4 +32,4 @@ void RepeatedKeys::add(std::string_view key, std::uint64_t line) {
   }
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

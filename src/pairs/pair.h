@@ -6,7 +6,7 @@
 
 #include "base/time.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 struct Pair {
   std::string key;
@@ -25,4 +25,4 @@ struct PairLayout {
   bool is_whole = false;    // the value is the whole JSON object
 };
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

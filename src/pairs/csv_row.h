@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 using Cells = std::vector<std::string>;
 
@@ -34,4 +34,4 @@ class CsvRow {
 // The separators (comma, semicolon, tab) that occur in the line outside quotes.
 std::string separators_in(std::string_view line);
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

@@ -5,13 +5,13 @@
 #include <string>
 
 #include "base/result.h"
-#include "cli/import_export/pair.h"
+#include "pairs/pair.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 // Accepts {"key":"a","value":"1","ttl":"10s"}. Bytes that are not text are given as key_base64 and
 // value_base64, as `rift get -o json` prints them. Adds the names of other fields to `ignored`.
 // A value that is not a string is taken as it is written.
 Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignored, const PairLayout& layout = {});
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

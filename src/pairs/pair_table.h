@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "base/text_file.h"
-#include "cli/import_export/csv_row.h"
-#include "cli/import_export/pair.h"
+#include "pairs/csv_row.h"
+#include "pairs/pair.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 // Refuses a line that contains a CR, which may belong to the value or to the line end. For formats
 // in which the value ends with the line.
@@ -53,4 +53,4 @@ class PairTable {
   std::set<std::string> ignored_columns_;
 };
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

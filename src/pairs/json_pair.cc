@@ -1,4 +1,4 @@
-#include "cli/import_export/json_pair.h"
+#include "pairs/json_pair.h"
 
 #include <map>
 #include <string_view>
@@ -10,9 +10,9 @@
 
 #include "base/text.h"
 #include "base/units.h"
-#include "cli/import_export/csv_row.h"
+#include "pairs/csv_row.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 namespace {
 
 constexpr std::size_t ignored_max = 20;  // number of field names that are reported
@@ -184,4 +184,4 @@ Result<Pair> pair_of_json(const std::string& line, std::set<std::string>& ignore
   return pair;
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

@@ -1,6 +1,6 @@
-#include "cli/import_export/csv_row.h"
+#include "pairs/csv_row.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 
 // A CR at the end of the text belongs to the cell if a quote is open, else to the line break.
 Result<bool> CsvRow::add(std::string_view text, std::string_view line_break) {
@@ -54,4 +54,4 @@ std::string separators_in(std::string_view line) {
   return found;
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

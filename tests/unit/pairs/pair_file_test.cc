@@ -1,4 +1,4 @@
-#include "cli/import_export/pair_file.h"
+#include "pairs/pair_file.h"
 
 #include <chrono>
 
@@ -7,7 +7,7 @@
 
 #include "tests/unit/cluster/folder.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 namespace {
 
 using testing::ElementsAre;
@@ -254,4 +254,4 @@ TEST_F(PairFileTest, KeysMayBeginLikeRedisCommands) {
 }
 
 }  // namespace
-}  // namespace rift::cli
+}  // namespace rift::pairs

@@ -1,4 +1,4 @@
-#include "cli/import_export/pair_table.h"
+#include "pairs/pair_table.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "base/units.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 namespace {
 
 constexpr std::string_view separator_line = "sep=";  // first line for Excel: the separator follows
@@ -221,4 +221,4 @@ Result<Pair> PairTable::pair_of(const TextFile& file, Cells cells) const {
   return pair;
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

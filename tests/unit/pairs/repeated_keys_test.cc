@@ -1,4 +1,4 @@
-#include "cli/import_export/repeated_keys.h"
+#include "pairs/repeated_keys.h"
 
 #include <set>
 
@@ -6,7 +6,7 @@
 
 #include "base/rng.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 namespace {
 
 TEST(RepeatedKeys, CountsAsASetDoesInAnyNumberOfPasses) {
@@ -38,4 +38,4 @@ TEST(RepeatedKeys, EndsIfTheFileHasGrown) {
 }
 
 }  // namespace
-}  // namespace rift::cli
+}  // namespace rift::pairs

@@ -1,14 +1,11 @@
-// The flags of a verb that reads text from a file. Main thread only.
+// How to read a text file, as the user has asked with --file, --encoding and --exact.
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "base/text_file.h"
 
-namespace rift::cli {
-
-class Command;
+namespace rift::pairs {
 
 struct TextOptions {
   std::string path;        // "-" is standard input; empty: --file is not set
@@ -16,10 +13,6 @@ struct TextOptions {
   bool is_exact = false;   // accept bytes that are no text, and keys with blanks at the ends
 };
 
-// Adds --file, --encoding and --exact.
-void add_text_options(Command& command, TextOptions& options, std::string_view file_help);
-
-// Inline, so that the fuzzer can read files without the command-line library.
 inline Result<TextFile> open_text(const TextOptions& options) {
   return TextFile::open(
       {.path = options.path,
@@ -28,4 +21,4 @@ inline Result<TextFile> open_text(const TextOptions& options) {
        .way_out = "specify its --encoding, such as windows-1252, or use --exact to keep the bytes unchanged"});
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

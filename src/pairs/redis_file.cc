@@ -1,4 +1,4 @@
-#include "cli/import_export/redis_file.h"
+#include "pairs/redis_file.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 namespace {
 
 constexpr std::string_view redis_guide = "see \"Move data from Redis\" in docs/guides/redis.md";
@@ -68,4 +68,4 @@ std::optional<std::string> describe_redis_file(std::string_view head, const Redi
                      has_separator ? ". If its lines are KEY=VALUE pairs, use --format pairs" : "");
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs

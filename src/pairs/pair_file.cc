@@ -1,4 +1,4 @@
-#include "cli/import_export/pair_file.h"
+#include "pairs/pair_file.h"
 
 #include <algorithm>
 #include <array>
@@ -8,10 +8,10 @@
 
 #include "base/limits.h"
 #include "base/text.h"
-#include "cli/import_export/json_pair.h"
-#include "cli/import_export/redis_file.h"
+#include "pairs/json_pair.h"
+#include "pairs/redis_file.h"
 
-namespace rift::cli {
+namespace rift::pairs {
 namespace {
 
 using Form = PairFile::Form;
@@ -212,4 +212,4 @@ std::vector<std::string> PairFile::remarks() const {
   return result;
 }
 
-}  // namespace rift::cli
+}  // namespace rift::pairs
