@@ -12,6 +12,7 @@ theme:
     - navigation.sections
 
 markdown_extensions:
+  - sane_lists  # a numbered list may go on after a paragraph
   - pymdownx.highlight
   - pymdownx.superfences
   - toc:

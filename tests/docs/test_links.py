@@ -81,6 +81,16 @@ def test_every_page_that_a_file_names_exists() -> None:
     assert not missing, "\n".join(missing)
 
 
+def test_every_source_file_that_a_page_names_exists() -> None:
+    missing = [
+        f"{page}: {path}"
+        for page in [*PAGES, TOP / "CONTRIBUTING.md"]
+        for path in re.findall(r"`((?:src|chaos|cluster|tests)/[a-z_/]+\.(?:cc|h|py))`", page.read_text())
+        if not (TOP / path).exists()
+    ]
+    assert not missing, "\n".join(missing)
+
+
 def test_the_index_lists_every_page() -> None:
     assert PAGES - {target_of(INDEX, link) for link in links_in(rendered(INDEX))} <= {INDEX}
 
