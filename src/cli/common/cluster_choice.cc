@@ -16,7 +16,7 @@ std::string ClusterChoice::flag() const {
 }
 
 void add_cluster_choice(Command& command, ClusterChoice& choice) {
-  // A check would not do: with an invalid RIFT_CLUSTER, the command would run on the default cluster.
+  // With a mere check, an invalid RIFT_CLUSTER would run the command on the default cluster.
   const auto choose = [&choice](const std::string& name) {
     choice.name = name;
     return cluster::check_name(name);

@@ -27,8 +27,8 @@ Result<caller::Operation> key_operation(const KeyOptions& options, Verb verb, st
 
 struct KeyCall {
   Result<caller::Operation> operation;               // an error is a usage error
-  Show show;                                         // run_key_call() adds the key, the time and the token
-  std::function<Answer(Client&)> send = {};          // shows its own progress; empty: execute the operation
+  Show show;                                         // run_key_call() adds key, time and token
+  std::function<Answer(Client&)> send = {};          // shows progress; empty: just execute
   std::function<Output(Show, Answer&)> finish = {};  // empty: reply_output()
 };
 // Connects, sends the operation, and returns the answer with advice.
