@@ -17,7 +17,6 @@ namespace rift::cli {
 namespace {
 
 using chaos::check::Verdict;
-using chaos::experiment::BuiltIn;
 
 Json optional_ms_json(const std::optional<Duration>& duration) {
   return duration ? Json(to_milliseconds(*duration)) : Json();
@@ -53,7 +52,7 @@ Json row_run_json(const chaos::runner::Report& report) {
 // One line of the table: the worst figures of all seeds of a row.
 class WorstFigures {
  public:
-  explicit WorstFigures(const BuiltIn& row) : demands_(parse(row).demands.begin()->second) {}
+  explicit WorstFigures(const chaos::experiment::BuiltIn& row) : demands_(parse(row).demands.begin()->second) {}
 
   void add(const chaos::check::Row& row) {
     const auto& m = row.measured;
@@ -138,7 +137,7 @@ constexpr std::string_view rows_legend =
     "agree         seconds from the heal until the replicas converged\n";
 
 struct RowResult {
-  const BuiltIn& row;
+  const chaos::experiment::BuiltIn& row;
   WorstFigures worst{row};
   std::map<std::uint64_t, Json> runs{};  // by seed; for text, only those that went wrong
   Verdict verdict = Verdict::error;
@@ -202,7 +201,7 @@ Result<Verdict> run_rows_with_progress(chaos::runner::Suite& suite, std::vector<
 Result<Output> sim_rows(const chaos::runner::Rows& rows, chaos::runner::Suite& suite, const Console& console) {
   const auto start = std::chrono::steady_clock::now();
   std::vector<RowResult> results;
-  for (const BuiltIn* row : rows) {
+  for (const chaos::experiment::BuiltIn* row : rows) {
     const auto replay = [row](std::uint64_t seed) {
       return fmt::format("rift sim --row {} --seeds {}", row->name, seed);
     };
@@ -221,7 +220,7 @@ Result<Output> sim_rows(const chaos::runner::Rows& rows, chaos::runner::Suite& s
 Output list_rows() {
   Output output;
   Json rows = Json::array();
-  for (const BuiltIn* row : chaos::runner::rows_with_one_keyspace()) {
+  for (const chaos::experiment::BuiltIn* row : chaos::runner::rows_with_one_keyspace()) {
     const chaos::experiment::Experiment parsed = parse(*row);
     const std::string mode(to_string(parsed.keyspaces.front().mode));
     output.line("{:<24} {}  {} ({})", row->name, mode, parsed.title, id_of(*row));
