@@ -2,7 +2,7 @@
 // users see that: JSON, metrics and the admin protocol list only those that are present.
 //
 // A node of another release may report counters that this one does not know. They are kept under
-// their names, so that `rift status` shows them. No code can decide by them.
+// their names, so that `rift status` shows them. Only this file looks a counter up by its name.
 #pragma once
 
 #include <array>

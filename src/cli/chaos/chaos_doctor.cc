@@ -17,6 +17,7 @@
 #include "chaos/stores/installation.h"
 #include "chaos/stores/network_choice.h"
 #include "cli/chaos/experiment_choice.h"
+#include "table/table.h"
 
 namespace rift::cli {
 namespace {
@@ -75,24 +76,24 @@ Result<std::vector<Need>> examine_stores(const std::vector<std::string>& names, 
 // Each of the next functions adds a part of the text, and returns that part of the JSON document.
 Json describe_faults(Output& output) {
   Json faults = Json::array();
-  output.line("{:<30} {:<10} {}", "fault", "processes", "sim");
-  const auto add_line = [&](std::string_view title, const std::string& on_live, const std::string& on_sim) {
-    output.line("{:<30} {:<10} {:<4} {}", title, on_live.empty() ? "yes" : "no", on_sim.empty() ? "yes" : "no",
-                on_live.empty() ? on_sim : on_live);
+  table::Table support{.columns = {{"fault", 30}, {"processes", 10}, {"sim", 4}, {}}, .is_trimmed = true};
+  const auto add_row = [&](std::string_view title, const std::string& on_live, const std::string& on_sim) {
+    const std::string& why = on_live.empty() ? on_sim : on_live;
+    support.add({title, on_live.empty() ? "yes" : "no", on_sim.empty() ? "yes" : "no", why});
   };
   for (const chaos::fault::Kind& kind : chaos::fault::kinds()) {
     if (kind.words.title.empty()) continue;
     const std::string on_live = why_not(kind, chaos::fault::processes);
     const std::string on_sim = why_not(kind, chaos::fault::simulator);
-    add_line(kind.words.title, on_live, on_sim);
+    add_row(kind.words.title, on_live, on_sim);
     faults.push({{"fault", kind.words.title},
                  {"processes", on_live.empty()},
                  {"sim", on_sim.empty()},
                  {"other_stores", kind.is_in(chaos::fault::stores)},
                  {"why", on_live.empty() ? on_sim : on_live}});
   }
-  add_line("your own program (command)", "", chaos::run::SimSystem(1).why_not_program({}));
-  output.text("\n");
+  add_row("your own program (command)", "", chaos::run::SimSystem(1).why_not_program({}));
+  output.text(terminal(support) + "\n");
   return faults;
 }
 

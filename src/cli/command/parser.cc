@@ -20,6 +20,9 @@ Value stored_type(std::optional<Value>*);
 struct AddOption {
   CLI::Option* operator()(bool* is_set) const { return app.add_flag(flag.names, *is_set); }
 
+  // An empty value leaves the number unset.
+  CLI::Option* operator()(std::optional<std::int64_t>* number) const { return app.add_option(flag.names, *number); }
+
   CLI::Option* operator()(auto* destination) const {
     using Value = decltype(stored_type(destination));
     return app.add_option_function<Value>(flag.names, [destination](const Value& value) { *destination = value; });

@@ -9,6 +9,9 @@
 //
 // Used by Node, on the shard's thread. Requests, messages, views and jobs are only queued; a posted
 // round handles them later. host() and remove() take effect at once.
+//
+// Invariant, between rounds: no work is forgotten. A replica with waiting requests or messages is
+// listed as active, and a round is posted while there is an active replica or a job.
 #pragma once
 
 #include <functional>

@@ -1,6 +1,9 @@
 // Serves clients that do not know the cluster map. A scan, multi-get or watch that names no
 // partition becomes one request for each partition, and Router finds their nodes. All other
 // requests go straight on to Router. Used by Node on the shard's thread.
+//
+// Invariants, between rounds: each open request can be found by its sink, so that it ends with its
+// client. The count of held bytes is the sum over the open requests.
 #pragma once
 
 #include <map>

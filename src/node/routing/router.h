@@ -1,6 +1,9 @@
 // The requests that this node has taken: from clients, from other nodes and from itself. Finds the
 // node that serves each of them, hands it to the replica here or forwards it, and returns the
 // answers. Used by Node on the shard's thread.
+//
+// Invariants, between rounds: each forwarded request has a deadline, and none came from a peer. So
+// a request makes at most one hop, and its client gets an answer.
 #pragma once
 
 #include <map>
