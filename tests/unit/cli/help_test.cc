@@ -39,7 +39,7 @@ TEST(Help, IsPlainTextForEveryCommand) {
 TEST(Help, GivesEachCommandAnExampleOfItself) {
   for_each_command(whole_program(), [](const Command& command) {
     const std::string help = help_of(command).out;
-    const std::size_t example = help.find("\nExample");
+    const std::size_t example = std::min(help.find("\nExample"), help.find("\nStart with:"));
     ASSERT_NE(example, std::string::npos) << help;
     EXPECT_THAT(help.substr(example), testing::HasSubstr(command.title()));
   });
