@@ -232,7 +232,7 @@ void add_ap_settings(Command& command, KeyspaceOptions& options) {
 
 Command keyspace_command() {
   return Command({.name = "keyspace",
-                  .group = HelpGroup::data,
+                  .group = HelpGroup::use_the_store,
                   .position = 10,
                   .summary = "Create, alter, rebalance, list and drop keyspaces",
                   .example = "rift keyspace create carts --mode ap --replication-factor 5"});

@@ -151,7 +151,7 @@ void add_load_size(Command& command, LoadFlags& flags) {
 
 Command bench_command() {
   Command command({.name = "bench",
-                   .group = HelpGroup::break_and_check,
+                   .group = HelpGroup::test_and_compare,
                    .position = 50,
                    .summary = "Measure throughput and latency",
                    .example = "rift bench --shape pipe --mode cp --in-flight 256 --duration 10s"});

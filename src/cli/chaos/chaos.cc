@@ -71,7 +71,7 @@ Output create_experiment_file(const NewFileOptions& options, const Console&) {
 Command chaos_command() {
   return Command(
       {.name = "chaos",
-       .group = HelpGroup::break_and_check,
+       .group = HelpGroup::test_and_compare,
        .position = 20,
        .summary = "Run fault injection experiments, built in or from your own file",
        .details = "Start with:  rift chaos new mine.toml && rift chaos explain mine.toml && rift chaos run mine.toml\n"

@@ -187,7 +187,7 @@ Output run_check(const CheckOptions& options, const Console& console) {
 Command check_command() {
   Command command(
       {.name = "check",
-       .group = HelpGroup::break_and_check,
+       .group = HelpGroup::test_and_compare,
        .position = 30,
        .summary = "Check a client history from any store for linearizability and isolation",
        .example = "rift check rift-demo/history.jsonl\n"

@@ -165,7 +165,7 @@ void add_extra_scenario(Command& command, std::string& extra) {
 
 Command sim_command() {
   Command command({.name = "sim",
-                   .group = HelpGroup::break_and_check,
+                   .group = HelpGroup::test_and_compare,
                    .position = 40,
                    .summary = "Run simulated clusters under random faults, reproducibly from seeds",
                    .example = "rift sim --seeds 1..200   |   rift sim --seeds 17 --storm 20s\n"

@@ -20,7 +20,7 @@
 namespace rift::cli {
 
 // The sections of `rift --help`, in their order.
-enum class HelpGroup : std::uint8_t { try_it, data, run_a_cluster, diagnose, break_and_check };
+enum class HelpGroup : std::uint8_t { learn, test_and_compare, use_the_store, run_a_cluster, diagnose, about };
 
 // What the help says about a command.
 struct About {

@@ -16,16 +16,18 @@ constexpr std::size_t name_columns = 30;
 
 const char* title_of(HelpGroup group) {
   switch (group) {
-    case HelpGroup::try_it:
-      return "Try it";
-    case HelpGroup::data:
-      return "Data";
+    case HelpGroup::learn:
+      return "Learn";
+    case HelpGroup::test_and_compare:
+      return "Test your application, and compare databases";
+    case HelpGroup::use_the_store:
+      return "Use the store";
     case HelpGroup::run_a_cluster:
       return "Run a cluster";
     case HelpGroup::diagnose:
       return "Diagnose";
-    case HelpGroup::break_and_check:
-      return "Break and check";
+    case HelpGroup::about:
+      return "About this program";
   }
   return "";
 }

@@ -36,7 +36,7 @@ Command on_set(Verb verb, const About& about) {
 
 Command add_command() {
   return on_set(Verb::add, {.name = "add",
-                            .group = HelpGroup::data,
+                            .group = HelpGroup::use_the_store,
                             .position = 110,
                             .summary = "Add elements to a set (ap keyspaces with --merge set)",
                             .example = "rift add --ks carts cart:7 milk tea"});
@@ -44,7 +44,7 @@ Command add_command() {
 
 Command remove_command() {
   return on_set(Verb::remove, {.name = "remove",
-                               .group = HelpGroup::data,
+                               .group = HelpGroup::use_the_store,
                                .position = 120,
                                .summary = "Remove elements from a set; a concurrent add wins",
                                .example = "rift remove --ks carts cart:7 tea"});

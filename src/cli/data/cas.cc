@@ -36,7 +36,7 @@ Output run_cas(const CasOptions& options, const Console& console) {
 
 Command cas_command() {
   Command command({.name = "cas",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 80,
                    .summary = "Compare and set (cp keyspaces)",
                    .example = "rift cas --ks bank acct:1 90 --expect 100"});

@@ -27,7 +27,7 @@ Output run_compact(const CompactOptions& options, const Console& console) {
 
 Command compact_command() {
   Command command({.name = "compact",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 160,
                    .summary = "Discard the change history up to a revision (cp keyspaces)",
                    .example = "rift compact --ks bank --revision 1000"});

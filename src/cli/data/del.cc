@@ -126,7 +126,7 @@ void allow_delete_all(Command& command, const Words& words) {
 
 Command del_command() {
   Command command({.name = "del",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 40,
                    .summary = "Delete a key or a range of keys",
                    .example = "rift del --ks bank acct:1   |   rift del --ks bank acct: --prefix"});

@@ -72,7 +72,7 @@ std::optional<UsageError> suggest_scan(const Words& unexpected) {
 
 Command get_command() {
   Command command({.name = "get",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 20,
                    .summary = "Read a key",
                    .example = "rift get --ks bank acct:1   |   rift get --ks bank photo -o raw > photo.jpg\n"

@@ -60,7 +60,7 @@ Output run_incr(const IncrOptions& options, const Console& console) {
 Command incr_command() {
   Command command(
       {.name = "incr",
-       .group = HelpGroup::data,
+       .group = HelpGroup::use_the_store,
        .position = 90,
        .summary = "Increment a number (cp keyspaces, or ap with --merge counter)",
        .example = "rift incr --ks bank stock --by=-3   |   rift incr --ks likes post:7 --request-id ann-7"});

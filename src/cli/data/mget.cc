@@ -30,7 +30,7 @@ Output run_mget(const MgetOptions& options, const Console& console) {
 
 Command mget_command() {
   Command command({.name = "mget",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 60,
                    .summary = "Read several keys",
                    .example = "rift mget --ks bank acct:1 acct:2"});

@@ -26,7 +26,7 @@ Output run_put(const PutOptions& options, const Console& console) {
 
 Command put_command() {
   Command command({.name = "put",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 30,
                    .summary = "Write a key",
                    .example = "rift put --ks bank acct:1 100 --level majority"});

@@ -123,7 +123,7 @@ Output run_scan(const ScanOptions& options, const Console& console) {
 
 Command scan_command() {
   Command command({.name = "scan",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 50,
                    .summary = "List keys and values (cp: in key order; ap: in hash order)",
                    .example = "rift scan --ks bank --prefix acct:   |   rift scan --ks bank acct:1 acct:5"});

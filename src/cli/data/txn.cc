@@ -107,7 +107,7 @@ Output run_txn(const TxnOptions& options, const Console& console) {
 Command txn_command() {
   Command command(
       {.name = "txn",
-       .group = HelpGroup::data,
+       .group = HelpGroup::use_the_store,
        .position = 100,
        .summary = "Run an atomic if/then/else on any keys of a cp keyspace",
        .details =

@@ -143,7 +143,7 @@ Output run_watch(const WatchOptions& options, const Console& console) {
 
 Command watch_command() {
   Command command({.name = "watch",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 130,
                    .summary = "Stream changes, without gaps or duplicates (cp keyspaces)",
                    .details = "Prints one line per change until Ctrl-C: revision, kind, key, value.\n"

@@ -14,8 +14,8 @@ Output print_version(const NoOptions&, const Console&) {
 
 Command version_command() {
   Command command({.name = "version",
-                   .group = HelpGroup::try_it,
-                   .position = 70,
+                   .group = HelpGroup::about,
+                   .position = 30,
                    .summary = "Print the version",
                    .example = "rift version"});
   command.runs(print_version);

@@ -183,7 +183,7 @@ Output run_export(const ExportOptions& options, const Console&) {
 
 Command export_command() {
   Command command({.name = "export",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 180,
                    .summary = "Export a keyspace as JSON Lines or CSV",
                    .example = "rift export --ks bank --file bank.csv"});

@@ -198,7 +198,7 @@ void add_loading_flags(Command& command, MputOptions& options) {
 
 Command mput_command() {
   Command command({.name = "mput",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 70,
                    .summary = "Write several keys; not atomic, so some writes may fail",
                    .example = "rift mput --ks carts a=1 b=2   |   rift mput --ks carts --file stock.csv"});
@@ -210,7 +210,7 @@ Command mput_command() {
 
 Command import_command() {
   Command command({.name = "import",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 170,
                    .summary = "Import a CSV or JSON Lines file; adds to existing sets and counters",
                    .example = "rift import --ks bank --file bank.csv"});

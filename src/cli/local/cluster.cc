@@ -94,7 +94,7 @@ Output bootstrap_cluster(const BootstrapOptions& options, const Console&) {
 
 Command cluster_command() {
   return Command({.name = "cluster",
-                  .group = HelpGroup::try_it,
+                  .group = HelpGroup::learn,
                   .position = 30,
                   .summary = "Run a local test cluster on this machine",
                   .example = "rift cluster up && rift cluster status && rift cluster down"});

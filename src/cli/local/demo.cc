@@ -209,7 +209,7 @@ Output run_demo(const DemoOptions& options, const Console& console) {
 Command demo_command() {
   Command command(
       {.name = "demo",
-       .group = HelpGroup::try_it,
+       .group = HelpGroup::learn,
        .position = 10,
        .summary = "See the CAP theorem: cp beside ap in a network partition, on real nodes",
        .details =

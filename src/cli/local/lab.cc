@@ -146,7 +146,7 @@ Output run_lab(const LabChoice& choice, const Console& console) {
 
 Command lab_command() {
   Command command({.name = "lab",
-                   .group = HelpGroup::try_it,
+                   .group = HelpGroup::learn,
                    .position = 20,
                    .summary = "Learn CAP in a browser: a story, a course, and faults of your own",
                    .details =

@@ -218,8 +218,8 @@ Command link_change_for(const chaos::fault::Kind& kind) {
 
 Command net_command() {
   return Command({.name = "net",
-                  .group = HelpGroup::break_and_check,
-                  .position = 10,
+                  .group = HelpGroup::learn,
+                  .position = 40,
                   .summary = "Cut, delay, limit and heal the links of a local cluster",
                   .example = "rift net cut n1,n2 / n3,n4,n5 && rift net show && rift net heal"});
 }

@@ -204,7 +204,7 @@ Output run_unlock(const LockFlags& options, const Console& console) {
 Command lock_command() {
   Command command(
       {.name = "lock",
-       .group = HelpGroup::data,
+       .group = HelpGroup::use_the_store,
        .position = 140,
        .summary = "Acquire a lock, or run a command under it (cp keyspaces)",
        .details =
@@ -231,7 +231,7 @@ Command lock_command() {
 
 Command unlock_command() {
   Command command({.name = "unlock",
-                   .group = HelpGroup::data,
+                   .group = HelpGroup::use_the_store,
                    .position = 150,
                    .summary = "Release a lock (cp keyspaces)",
                    .example = "rift unlock --ks bank jobs/nightly --holder me"});

@@ -49,8 +49,8 @@ Output print_completion_script(const CompletionOptions& options, const Console&)
 
 Command completion_command() {
   Command command({.name = "completion",
-                   .group = HelpGroup::try_it,
-                   .position = 60,
+                   .group = HelpGroup::about,
+                   .position = 20,
                    .summary = "Print a completion script for bash, zsh or fish",
                    .example = "source <(rift completion bash)"});
   auto& options = command.runs(print_completion_script);

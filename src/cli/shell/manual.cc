@@ -50,8 +50,8 @@ Output print_manual(const NoOptions&, const Console&) {
 
 Command manual_command() {
   Command command({.name = "manual",
-                   .group = HelpGroup::try_it,
-                   .position = 50,
+                   .group = HelpGroup::about,
+                   .position = 10,
                    .summary = "Print the help of all commands as a man page",
                    .example = "rift manual | man -l -"});
   command.runs(print_manual);

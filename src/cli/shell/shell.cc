@@ -155,8 +155,8 @@ Output run_shell(const NoOptions&, const Console&) {
 
 Command shell_command() {
   Command command({.name = "shell",
-                   .group = HelpGroup::try_it,
-                   .position = 40,
+                   .group = HelpGroup::use_the_store,
+                   .position = 190,
                    .summary = "Start an interactive shell with history and completion",
                    .details = "The shell connects to RIFT_ENDPOINTS if that is set, otherwise to the local cluster.",
                    .example = "rift shell"});

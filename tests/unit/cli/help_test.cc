@@ -58,7 +58,7 @@ TEST(Version, IsAFlagAsWell) {
   EXPECT_EQ(run_rift({"--version"}).out.substr(0, 5), "rift ");
 }
 
-TEST(Help, ListsEveryCommandOnceInFiveGroups) {
+TEST(Help, ListsEveryCommandOnceInTheOrderOfTheReadme) {
   std::istringstream completed(run_rift({"__complete", ""}).out);
   std::vector<std::string> commands;
   for (std::string name; completed >> name;) commands.push_back(name);
@@ -70,7 +70,12 @@ TEST(Help, ListsEveryCommandOnceInFiveGroups) {
     if (indent == 1) titles.push_back(line.substr(1));
     if (indent == 2 && !titles.empty()) listed.push_back(line.substr(2, line.find(' ', 2) - 2));
   }
-  EXPECT_THAT(titles, testing::ElementsAre("Try it:", "Data:", "Run a cluster:", "Diagnose:", "Break and check:"));
+  EXPECT_THAT(titles, testing::ElementsAre("Learn:", "Test your application, and compare databases:", "Use the store:",
+                                           "Run a cluster:", "Diagnose:", "About this program:"));
+  ASSERT_GT(listed.size(), 9U);
+  EXPECT_THAT(std::vector(listed.begin(), listed.begin() + 9),
+              testing::ElementsAre("demo", "lab", "cluster", "net", "chaos", "check", "sim", "bench", "keyspace"));
+  EXPECT_THAT(std::vector(listed.end() - 3, listed.end()), testing::ElementsAre("manual", "completion", "version"));
   EXPECT_THAT(listed, testing::UnorderedElementsAreArray(commands));
 }
 
