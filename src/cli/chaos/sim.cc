@@ -150,12 +150,52 @@ Output run_sim(const SimOptions& options, const Console& console) {
   return sim_seeds(*storms, options.storm, console);
 }
 
+const char* scenario_summary(chaos::storm::Extra extra) {
+  using chaos::storm::Extra;
+  switch (extra) {
+    case Extra::replaced_owners:
+      return "the owners of an ap partition get new, empty disks";
+    case Extra::stand_ins:
+      return "fallback replicas deliver their hints to the ap owners, then take new ones";
+    case Extra::lost_owners:
+      return "the owners of an ap partition are given up as lost, one after another";
+    case Extra::rebirths:
+      return "a keyspace is dropped and created again while clients write to it";
+    case Extra::slow_syncs:
+      return "every disk takes one or two seconds to sync";
+    case Extra::expiries:
+      return "the TTLs of thousands of keys run out";
+    case Extra::far_clocks:
+      return "a wall clock jumps by a day, or starts in 1970";
+    case Extra::open_questions:
+      return "clients go on without resolving a write whose outcome is unknown";
+    case Extra::mixed:
+      return "merge policies, purging, moves, new disks, bit rot, backups and Redis commands";
+    case Extra::rolling:
+      return "nodes stop whenever RiftKV says that it is safe; partitions must keep serving";
+    case Extra::regions:
+      return "regional levels and max_staleness, while regions are cut off";
+    case Extra::transactions:
+      return "faults between the phases of two-phase commit";
+    case Extra::outages:
+      return "availability, under faults that stay";
+    case Extra::residency:
+      return "the same as outages, with replicas per region";
+  }
+  return "";
+}
+
+std::string scenario_lines() {
+  std::string lines = "Scenarios for --with:\n";
+  for (const auto& known : chaos::storm::extra_switches)
+    lines += fmt::format("  {:<17}{}\n", known.name, scenario_summary(known.extra));
+  return lines;
+}
+
 void add_extra_scenario(Command& command, std::string& extra) {
   Flag& with =
       command.add("--with", extra,
-                  "Extra scenario to add to the usual random faults (default: chosen by the seed). "
-                  "`outages` checks availability under faults that stay, and `residency` does so with replicas per "
-                  "region; see docs/design/testing.md");
+                  "Extra scenario to add to the usual random faults (default: chosen by the seed); see the list below");
   for (const auto& known : chaos::storm::extra_switches) with.choices.emplace_back(known.name);
   std::ranges::sort(with.choices);
   with.respell = ascii_lower;
@@ -168,6 +208,7 @@ Command sim_command() {
                    .group = HelpGroup::test_and_compare,
                    .position = 40,
                    .summary = "Run simulated clusters under random faults, reproducibly from seeds",
+                   .details = scenario_lines(),
                    .example = "rift sim --seeds 1..200   |   rift sim --seeds 17 --storm 20s\n"
                               "          rift sim --with outages --nodes 64 --seeds 1..4\n"
                               "          rift sim --list   |   rift sim --row leader-paused"});

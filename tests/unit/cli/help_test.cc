@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "chaos/storm/extras.h"
 #include "cli/command/command.h"
 #include "tests/unit/cli/run_rift.h"
 
@@ -43,6 +44,12 @@ TEST(Help, GivesEachCommandAnExampleOfItself) {
     ASSERT_NE(example, std::string::npos) << help;
     EXPECT_THAT(help.substr(example), testing::HasSubstr(command.title()));
   });
+}
+
+TEST(Help, ExplainsEveryScenarioOfTheSimulator) {
+  const std::string help = run_rift({"sim", "--help"}).out;
+  for (const auto& known : chaos::storm::extra_switches)
+    EXPECT_THAT(help, testing::ContainsRegex("\n  " + std::string(known.name) + "  +[a-z]"));
 }
 
 TEST(Commands, HaveDifferentNames) {
