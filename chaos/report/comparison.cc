@@ -143,9 +143,9 @@ std::string store_line(const Story& story) {
 }
 
 // Tells each network once.
-std::set<std::string> tell_networks(std::span<const Story> stories) {
+std::set<std::string> tell_networks(std::span<const Story> stories, std::string (*tell_one)(const check::Subject&)) {
   std::set<std::string> told;
-  for (const Story& story : stories) told.insert(tell_network(story.results.subject));
+  for (const Story& story : stories) told.insert(tell_one(story.results.subject));
   told.erase("");
   return told;
 }
@@ -215,7 +215,8 @@ std::string comparison_table(std::span<const Story> stories, const TableOptions&
       compared.add({"application", verdict_cell(application->verdict, options)});
   }
   std::string text = terminal(compared);
-  for (const std::string& network : tell_networks(stories)) text += '\n' + wrapped(network, comparison_width, 0) + '\n';
+  for (const std::string& network : tell_networks(stories, tell_network_briefly))
+    text += '\n' + wrapped(network, comparison_width, 0) + '\n';
   for (const Story& story : stories) text += run_text(story, options);
   return text;
 }
@@ -243,7 +244,7 @@ std::string comparison_svg(std::span<const Story> stories) { return stores_svg(s
 std::string comparison_markdown(std::span<const Story> stories) {
   std::string text = fmt::format("{}\n{}\n\n{}\n", markdown(compared_on_pages(stories)), comparison_note(stories),
                                  markdown(conditions_of(stories)));
-  for (const std::string& network : tell_networks(stories)) text += markdown(network) + "\n\n";
+  for (const std::string& network : tell_networks(stories, tell_network)) text += markdown(network) + "\n\n";
   for (const Story& story : stories) text += settings_markdown(story);
   std::vector<std::string> commands;
   for (const Story& story : stories) {

@@ -20,6 +20,13 @@ std::string both_sentences(const std::string& first, const std::string& second) 
   return first + (first.empty() || second.empty() ? "" : " ") + second;
 }
 
+std::string network_sentences(const check::Subject& subject, std::string_view meaning) {
+  // Another store is never simulated: its run has ended before it had a network.
+  if (subject.network == check::NetworkKind::simulated && !subject.store.empty()) return {};
+  return both_sentences(fmt::format("Network: {}. {}", to_string(subject.network), meaning),
+                        labelled_sentence("Packets were not available", subject.why_not_packets));
+}
+
 }  // namespace
 
 std::string_view meaning_of(check::NetworkKind network) {
@@ -36,10 +43,19 @@ std::string_view meaning_of(check::NetworkKind network) {
 }
 
 std::string tell_network(const check::Subject& subject) {
-  // Another store is never simulated: its run has ended before it had a network.
-  if (subject.network == check::NetworkKind::simulated && !subject.store.empty()) return {};
-  return both_sentences(fmt::format("Network: {}. {}", to_string(subject.network), meaning_of(subject.network)),
-                        labelled_sentence("Packets were not available", subject.why_not_packets));
+  return network_sentences(subject, meaning_of(subject.network));
+}
+
+std::string tell_network_briefly(const check::Subject& subject) {
+  switch (subject.network) {
+    case check::NetworkKind::packets:
+      return network_sentences(subject, "A cut drops all packets.");
+    case check::NetworkKind::proxies:
+      return network_sentences(subject, "A cut holds back TCP traffic, but not UDP.");
+    case check::NetworkKind::simulated:
+      break;
+  }
+  return tell_network(subject);
 }
 
 std::string tell_version(const Story& story) {

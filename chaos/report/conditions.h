@@ -12,6 +12,8 @@ namespace rift::chaos::report {
 std::string_view meaning_of(check::NetworkKind network);  // one sentence
 // The network, what it means, and why it replaced packets.
 std::string tell_network(const check::Subject& subject);
+// The same for a terminal, without the details of TCP.
+std::string tell_network_briefly(const check::Subject& subject);
 std::string tell_version(const Story& story);  // with the failure timeout
 std::string tell_doubt(const Story& story);    // the warning about a busy machine
 // All of these, and the settings.

@@ -187,15 +187,16 @@ class Figures {
 
 std::string served_note(const Story& story) {
   return fmt::format(
-      "A share leaves out the first {} after each change; the counts do not. A failed condition is not done, but "
-      "served.",
+      "The percentages skip the first {} after a fault begins or ends, which leaves time for an election. The counts "
+      "skip nothing. A request whose condition was false is not done, but counts as served.",
       in_seconds(story.timeline.grace()));
 }
 
 std::string figures_note(const Story& story) {
   return fmt::format(
-      "EXPECTED: anomalies that the settings allow. Served: the share of requests that were sent and served during the "
-      "faults, excluding the first {} after each change. A failed condition is not done, but served. A dash: not "
+      "EXPECTED means that the settings allow the anomalies that were found. Served is the percentage of requests that "
+      "were sent and served during the faults. It skips the first {} after a fault begins or ends, which leaves time "
+      "for an election. A request whose condition was false is not done, but counts as served. A dash means not "
       "measured.",
       in_seconds(story.timeline.grace()));
 }

@@ -65,8 +65,9 @@ std::string majority_outage(const check::Measured& m, const Fates& fates) {
   if (fates.in_time() == 0 || (is_all_served(fates) && m.waits.count == 0)) return "";
   const Duration gap = m.majority.longest_gap, write_gap = m.majority_writes.longest_gap;
   const bool lacks_writes = fates.writes.available < fates.writes.attempts;
-  if (lacks_writes && write_gap > gap + check::wait_min) return ", and no write for " + in_seconds(write_gap);
-  return gap > check::wait_min ? ", and none for " + in_seconds(gap) : "";
+  if (lacks_writes && write_gap > gap + check::wait_min)
+    return ", with a pause of " + in_seconds(write_gap) + " in writes";
+  return gap > check::wait_min ? ", with a pause of " + in_seconds(gap) : "";
 }
 
 std::string tell_served(const Story& story, std::string_view who, const Fates& fates, Detail detail) {

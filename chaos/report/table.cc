@@ -70,7 +70,7 @@ std::string circumstances_text(const Story& story) {
     if (!sentence.empty()) text += wrapped(sentence, table_width, 0) + '\n';
   };
   if (story.is_of_other_store() && !tell_version(story).empty()) add(story.store() + ". " + tell_version(story));
-  if (results.subject.network != check::NetworkKind::simulated) add(tell_network(results.subject));
+  if (results.subject.network != check::NetworkKind::simulated) add(tell_network_briefly(results.subject));
   if (results.rows.empty()) std::ranges::for_each(tell_proofs(story), add);
   if (!results.rows.empty()) add(tell_inner_proofs(story.injected));
   if (results.rows.empty() || story.is_of_other_store()) std::ranges::for_each(tell_leadership(story), add);

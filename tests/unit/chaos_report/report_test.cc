@@ -378,7 +378,9 @@ TEST(Table, ExplainsEveryNetworkButTheSimulated) {
   Story story = example_story();
   EXPECT_THAT(table(story), Not(HasSubstr("Network")));
   story.results.subject = {.network = check::NetworkKind::proxies, .why_not_packets = "forbidden"};
-  EXPECT_THAT(table(story), AllOf(HasSubstr("TCP_USER_TIMEOUT"), HasSubstr("forbidden")));
+  EXPECT_THAT(table(story),
+              AllOf(HasSubstr("Network: proxies"), HasSubstr("forbidden"), Not(HasSubstr("TCP_USER_TIMEOUT"))));
+  EXPECT_THAT(html(story), AllOf(HasSubstr("TCP_USER_TIMEOUT"), HasSubstr("which leaves time for an election")));
 }
 
 TEST(Html, BeginsWithTheTheoremAndADoubtAndEndsWithTheSettings) {

@@ -136,8 +136,8 @@ class Sentences : public testing::Test {
       clause.remove_prefix(clause.find(')') + 1);
     }
     take(clause, "writes", fmt::format(", among them {} of {} writes", c.writes_in_time, c.writes));
-    take(clause, "gap", ", and none for " + in_seconds(c.gap));
-    take(clause, "write gap", ", and no write for " + in_seconds(c.write_gap));
+    take(clause, "write gap", ", with a pause of " + in_seconds(c.write_gap) + " in writes");
+    take(clause, "gap", ", with a pause of " + in_seconds(c.gap));
   }
 
   // Fails for a clause that it does not know, so no sentence escapes the comparison.
