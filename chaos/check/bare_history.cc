@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <set>
 
+#include "base/plural.h"
 #include "chaos/check/ap_version.h"
 #include "chaos/check/guarded.h"
 #include "chaos/check/judgement.h"
@@ -236,11 +237,13 @@ std::vector<std::string> find_unjudged_reads(const History& history, const Keysp
       history, judged, [](const Operation& op) { return is_bounded_read(op) && op.outcome == Outcome::done; });
   if (judged.mode == Mode::cp) {
     if (judged.weak_reads > 0 && bounded > judged.visibility.judged)
-      list.push_back(fmt::format("{} reads with max_staleness: no write was older than that, or they lack revisions",
-                                 bounded - judged.visibility.judged));
+      list.push_back(fmt::format("{} with max_staleness: no write was older than that, or revisions are missing",
+                                 counted_ungrouped(bounded - judged.visibility.judged, "read")));
     return list;
   }
-  if (bounded > 0) list.push_back(fmt::format("{} reads with max_staleness, since no order is promised", bounded));
+  if (bounded > 0)
+    list.push_back(
+        fmt::format("{} with max_staleness, since no order is promised", counted_ungrouped(bounded, "read")));
   const auto rules = rules_shown_by(history, judged.keyspace);
   if (!rules) return list;
   const auto lacks_version = [&](const Operation& op) {
@@ -249,7 +252,8 @@ std::vector<std::string> find_unjudged_reads(const History& history, const Keysp
            parse_ap_version(op.version).value_or(ApVersion()) == ApVersion();
   };
   if (const auto count = std::ranges::count_if(history.operations, lacks_version); count > 0)
-    list.push_back(fmt::format("the overlap of levels, for {} operations without an ap version", count));
+    list.push_back(
+        fmt::format("the overlap of levels, for {} without an ap version", counted_ungrouped(count, "operation")));
   const auto is_local_read = [](const Operation& op) { return op.level == Level::local_majority; };
   if (rules->local_counts_as == Level::one && count_reads(history, judged, is_local_read) > 0)
     list.emplace_back("what reads at LOCAL_MAJORITY must see: no note says that each region has two replicas");
@@ -273,7 +277,8 @@ std::vector<std::string> find_unjudged_keys(const History& history, std::string_
   }
   std::vector<std::string> list;
   if (unsupported > 0)
-    list.push_back(fmt::format("{} keys of types that no checker supports, such as sets and siblings", unsupported));
+    list.push_back(fmt::format("{} that no checker supports, such as sets and siblings",
+                               counted_ungrouped(unsupported, "key of a type", "keys of types")));
   if (expiring > 0) list.emplace_back("whether counters outlive their TTL");
   if (!check_guarded(history.operations, keyspace, {}).empty())
     list.emplace_back("whether updates under a lock were lost");
@@ -290,7 +295,8 @@ std::vector<std::string> find_unchecked(const History& history, std::span<const 
   }
   others.erase(history::deleted_range);
   for (const auto& [name, count] : others)
-    list.push_back(fmt::format("{} operations of kind '{}', which no checker supports", count, name));
+    list.push_back(
+        fmt::format("{} of kind '{}', which no checker supports", counted_ungrouped(count, "operation"), name));
   std::uint64_t weak_reads = 0;
   for (const KeyspaceVerdict& one : keyspaces) {
     if (one.weak_reads > 0) weak_reads += one.weak_reads - count_reads(history, one, is_bounded_read);
@@ -300,11 +306,12 @@ std::vector<std::string> find_unchecked(const History& history, std::span<const 
     for (const std::string& phrase : find_unjudged_reads(history, one)) list.push_back(where + phrase);
     // If every key has an order, no read is stale.
     if (one.staleness.unjudged > 0 && !one.findings.empty())
-      list.push_back(
-          fmt::format("{}the age of {} reads, whose result several writes may explain", where, one.staleness.unjudged));
+      list.push_back(fmt::format("{}the age of {}, whose result several writes may explain", where,
+                                 counted_ungrouped(one.staleness.unjudged, "read")));
   }
   if (weak_reads > 0)
-    list.push_back(fmt::format("{} reads at ONE, which may be stale; use --mode cp to check them too", weak_reads));
+    list.push_back(fmt::format("{} at ONE, which may be stale; use --mode cp to check such reads too",
+                               counted_ungrouped(weak_reads, "read")));
   return list;
 }
 

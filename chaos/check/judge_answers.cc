@@ -1,6 +1,7 @@
 // Wrong answers, against the demands.
 #include <algorithm>
 
+#include "base/plural.h"
 #include "chaos/check/judgement.h"
 
 namespace rift::chaos::check {
@@ -172,13 +173,17 @@ void judge_answers(Judgement& judgement, const Row& run, const Evidence& evidenc
   judgement.violation(demands.lost, measured.lost.lost.size() + increments, "acknowledged writes lost");
   if (demands.lost_while_healthy == Violation::forbidden)
     judge_healthy_losses(judgement, measured.lost, evidence, facts);
-  judgement.fail_if(!measured.staleness.phantoms.empty(), "{} reads returned a value that matches no write",
-                    measured.staleness.phantoms.size());
-  judgement.fail_if(!measured.foreign.empty(), "{} values in the final state match no write", measured.foreign.size());
+  judgement.fail_if(!measured.staleness.phantoms.empty(), "{} returned a value that matches no write",
+                    counted_ungrouped(measured.staleness.phantoms.size(), "read"));
+  judgement.fail_if(!measured.foreign.empty(), "{} no write",
+                    counted_ungrouped(measured.foreign.size(), "value in the final state matches",
+                                      "values in the final state match"));
   const std::size_t gone = demands.lost == Violation::forbidden
                                ? measured.vanished.lost.size()
                                : count_broken_promises(measured.vanished, evidence, facts);
-  judgement.fail_if(gone > 0, "{} acknowledged writes are missing, although no newer write replaced them", gone);
+  judgement.fail_if(gone > 0, "{} missing, although no newer write replaced {}",
+                    counted_ungrouped(gone, "acknowledged write is", "acknowledged writes are"),
+                    gone == 1 ? "it" : "them");
   if (evidence.mode == Mode::cp && demands.raft_assumptions_hold) {
     const std::string first = run.reads_back.empty() ? "" : fmt::format(" (operation {})", run.reads_back.front());
     judgement.violation(demands.sessions, run.reads_back.size(), "violations of monotonic reads" + first);

@@ -1,6 +1,7 @@
 // What each side served during the fault, against the demands.
 #include <algorithm>
 
+#include "base/plural.h"
 #include "chaos/check/judgement.h"
 
 namespace rift::chaos::check {
@@ -88,8 +89,8 @@ void judge_side(Judgement& judgement, Row& run, const Evidence& evidence, Side s
   }
   const SideAvailability& measured = side == Side::majority ? run.measured.majority : run.measured.minority;
   const std::uint64_t attempts = measured.outcomes.total();
-  judgement.need(attempts >= demands.attempts_per_side_min, "only {} attempts on the {} side; the check needs {}",
-                 attempts, to_string(side), demands.attempts_per_side_min);
+  judgement.need(attempts >= demands.attempts_per_side_min, "only {} on the {} side; the check needs {}",
+                 counted_ungrouped(attempts, "attempt"), to_string(side), demands.attempts_per_side_min);
   const bool must_refuse = demanded.reads == Service::none || demanded.writes == Service::none;
   judgement.need(attempts > 0 || !must_refuse, "cannot check refusals: no client pinned to the {} side sent a request",
                  to_string(side));

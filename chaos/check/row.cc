@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/plural.h"
 #include "base/text.h"
 #include "chaos/check/judgement.h"
 
@@ -21,8 +22,8 @@ void judge_adequacy(Judgement& judgement, const Evidence& evidence, const RowFac
                    counted(unread.size(), "key"), unread.front());
   const bool has_sides = !evidence.timeline.majority.empty() && !evidence.timeline.minority.empty();
   judgement.need(!has_sides || measured.contended_keys >= demands.contended_keys_min,
-                 "only {} keys were contended across the sides; the check needs {}", measured.contended_keys,
-                 demands.contended_keys_min);
+                 "only {} contended across the sides; the check needs {}",
+                 counted_ungrouped(measured.contended_keys, "key was", "keys were"), demands.contended_keys_min);
   const bool has_only_reads = !evidence.has_levels && evidence.owners == 0;  // as its recipe asks
   judgement.need(evidence.final_state && (measured.has_digests || has_only_reads),
                  "the final state of the replicas could not be read");

@@ -10,6 +10,7 @@
 #include "backup/filler.h"
 #include "backup/live_records.h"
 #include "backup/remote_nodes.h"
+#include "base/plural.h"
 #include "base/steady.h"
 #include "topology/owners.h"
 #include "topology/region_copies.h"
@@ -198,7 +199,8 @@ Result<void> fill(Nodes& nodes, const std::string& folder, const SavedKeyspace& 
                   const topology::Keyspace& keyspace, const Reporter& reporter) {
   Filler filler(nodes, keyspace);
   std::uint64_t keys = 0;
-  const std::string what = fmt::format("restoring the {} keys of {}", saved.digest().keys, keyspace.name);
+  const std::string what =
+      fmt::format("restoring the {} of {}", counted_ungrouped(saved.digest().keys, "key"), keyspace.name);
   const auto write = [&](const Record& record) {
     if (!continues_key(record)) reporter.progress(what, ++keys);
     return filler.add(record);
@@ -226,8 +228,8 @@ Result<void> compare(Nodes& nodes, const SavedKeyspace& saved, const topology::K
   if (found.hash != saved.digest().hash)
     return fail(Code::corruption, "the hash of the restored data does not match the backup");
   if (found.keys < saved.digest().keys)
-    reporter.warn(
-        fmt::format("{}: {} keys have expired since the backup", keyspace.name, saved.digest().keys - found.keys));
+    reporter.warn(fmt::format("{}: {} expired since the backup", keyspace.name,
+                              counted_ungrouped(saved.digest().keys - found.keys, "key has", "keys have")));
   return {};
 }
 

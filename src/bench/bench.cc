@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/limits.h"
+#include "base/plural.h"
 #include "bench/bench_cluster.h"
 #include "bench/bench_load.h"
 
@@ -29,7 +30,8 @@ Result<ClusterState> read_state(const BenchOptions& options) {
 }
 
 std::string how_far(const LoadPlan& plan, Duration took) {
-  if (plan.fill) return fmt::format("preloading {} keys: {:.0f} s", plan.options->keys, to_seconds(took));
+  if (plan.fill)
+    return fmt::format("preloading {}: {:.0f} s", counted_ungrouped(plan.options->keys, "key"), to_seconds(took));
   return fmt::format("measuring: {:.0f} s of {:.0f}", to_seconds(took),
                      to_seconds(plan.options->warmup + plan.options->duration));
 }

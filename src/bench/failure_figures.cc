@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "base/percentile.h"
+#include "base/plural.h"
 #include "bench/failure.h"
 
 namespace rift::bench {
@@ -47,7 +48,8 @@ chaos::check::SideAvailability served(const Round& round, Time from, Time to,
 Result<void> demand_service(FailureReport& report, const Round& round, bool is_served) {
   const std::string& doubt = round.outcome.why_inconclusive;
   if (!is_served && !doubt.empty())
-    return fail(Code::condition_failed, fmt::format("INCONCLUSIVE: {} requests failed, but {}", report.failed, doubt));
+    return fail(Code::condition_failed,
+                fmt::format("INCONCLUSIVE: {} failed, but {}", counted_ungrouped(report.failed, "request"), doubt));
   report.is_violation |= !is_served;
   return {};
 }

@@ -124,7 +124,7 @@ def test_the_summary_names_what_a_passed_assertion_has_left_out() -> None:
                              "    bank.put('ann', '1'), bank.get('ann'), list(bank.scan('a'))\n"
                              "    rift_cluster.assert_linearizable()\n")
     assert "1 passed" in output and output.count("test_scan: ") == 1, output
-    assert "test_user.py::test_scan: 1 operations of kind 'scan'" in output, output
+    assert "test_user.py::test_scan: 1 operation of kind 'scan'" in output, output
 
 
 def test_threads_and_subprocesses_are_recorded_but_redis_clients_are_not(single: Cluster) -> None:

@@ -41,7 +41,7 @@ CASES = [
     ("write [0,1]; write [1,2]; read [0,1]", PASS, "on 2 keys"),
     ("write [0,1]; write [1,2]; read [0,2]", FAIL, "no client had written"),
     ('write [1,1]; write ["1",2]; read [1,1]', REFUSED, "one key or two"),
-    ("write 0; cas [0,1]; read 1", PASS, "on 1 keys"),
+    ("write 0; cas [0,1]; read 1", PASS, "on 1 key\n"),
     ("write 0; cas [0,1]; read 0", FAIL, "register: "),
     ("write 0; write [0,1]; read 1", REFUSED, "has a key, but the first one has none"),
     ("write [0,0]; cas [0,1]", REFUSED, "has no key, but the first one has one"),

@@ -121,7 +121,7 @@ CASES = [
     ("add [:k 1]; 1< read [:k nil]; 1> read [1 2 3]", "", REFUSED, "use --no-keys"),
     ("write 1; read 1", "--set-full", REFUSED, "needs a set"),
     # Other messages that could name a time.
-    ("write 1; write 2; read 2; read 1", "", FAIL, "1 stale reads\n"),
+    ("write 1; write 2; read 2; read 1", "", FAIL, "1 stale read\n"),
     ("write 1; cas [1 2]; read 1", "", FAIL, "at line 5"),
     ("add 1; add 1; read 1", "", FAIL, "(line 5)"),
     ("write 1; read 1; nemesis start; nemesis stop", "", INCONCLUSIVE, "from line 5 to line 6"),

@@ -85,7 +85,7 @@ def test_bounds_cover_sets_and_counters(f: str, written: object, got: object, ve
 def test_unjudged_reads_are_listed(tmp_path: Path) -> None:
     events = [operation(1, "write", "x"), *(operation(at, "read", "x", max_staleness_ms=2000) for at in (2, 9))]
     text = check(save(tmp_path / "h", events)).stdout
-    assert "1 reads with max_staleness" in text and "at ONE" not in text
+    assert "1 read with max_staleness" in text and "at ONE" not in text
     text = check("--mode", "ap", save(tmp_path / "h", [*events, note("promises_overlap")])).stdout
     assert "3 operations without an ap version" in text
 

@@ -211,7 +211,7 @@ TEST(Check, LeavesOutReadsAtLevelOneUnlessToldOtherwise) {
 )");
   const Finished finished = Program(folder).run({"check", path});
   EXPECT_EQ(finished.exit, 0) << finished.out;
-  EXPECT_NE(finished.out.find("1 reads at ONE"), std::string::npos) << finished.out;
+  EXPECT_NE(finished.out.find("1 read at ONE"), std::string::npos) << finished.out;
   EXPECT_EQ(Program(folder).run({"check", path, "--mode", "cp"}).exit, 4);
 }
 

@@ -78,9 +78,9 @@ void describe_backup(Output& output, const backup::Manifest& manifest, std::stri
     const std::string at = revisions.empty()       ? ""
                            : revisions.size() == 1 ? "   at revision " + revisions.front()
                                                    : "   each partition at its own revision";
-    output.line("  {:<16} {} {:>9} keys {:>11} bytes not in earlier backups   hash {:016x}{}", keyspace.spec.name,
-                to_string(keyspace.spec.mode), keyspace.digest().keys, new_bytes(manifest, keyspace),
-                keyspace.digest().hash, at);
+    output.line("  {:<16} {} {:>9} {:<4} {:>11} bytes not in earlier backups   hash {:016x}{}", keyspace.spec.name,
+                to_string(keyspace.spec.mode), keyspace.digest().keys, keyspace.digest().keys == 1 ? "key" : "keys",
+                new_bytes(manifest, keyspace), keyspace.digest().hash, at);
     if (keyspace.spec.partitions != keyspace.partitions.size())
       output.line("    now in {}; the backup has {}", counted(keyspace.spec.partitions, "partition"),
                   keyspace.partitions.size());

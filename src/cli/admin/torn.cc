@@ -6,6 +6,7 @@
 
 #include "backup/remote_nodes.h"
 #include "base/limits.h"
+#include "base/plural.h"
 #include "base/printable.h"
 #include "base/units.h"
 #include "cli/common/json_parts.h"
@@ -28,7 +29,8 @@ std::string text_of_torn(const backup::TornTransaction& txn) {
                         key.size() < backup::torn_key_bytes_max ? "" : " (its start)");
   }
   if (txn.unnamed > 0)
-    text += fmt::format("    It also wrote to {} more partitions, which have no record of it.\n", txn.unnamed);
+    text += fmt::format("    It also wrote to {} no record of it.\n",
+                        counted_ungrouped(txn.unnamed, "more partition, which has", "more partitions, which have"));
   return text;
 }
 

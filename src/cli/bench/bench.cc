@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "base/plural.h"
 #include "base/units.h"
 #include "bench/bench.h"
 #include "cli/bench/sorted_json.h"
@@ -82,10 +83,11 @@ Output load_output(const bench::BenchOptions& options, const bench::BenchResult&
   const bench::LoadResult& load = run.load;
   Output output(load_json(options, run));
   output.exit = load.done > 0 ? Exit::done : Exit::not_done;
-  output.line("{} {} {} {}   {} in flight, {} clients, {}-byte values, {:.1f} s", to_string(options.target),
+  output.line("{} {} {} {}   {} in flight, {}, {}-byte values, {:.1f} s", to_string(options.target),
               options.target == bench::BenchTarget::etcd ? "raft" : to_string(options.mode),
               options.verb == Verb::get ? "get" : "put", options.shape == bench::BenchShape::pipe ? "pipe" : "unary",
-              options.in_flight, options.clients, options.value_size, to_seconds(load.measured));
+              options.in_flight, counted_ungrouped(options.clients, "client"), options.value_size,
+              to_seconds(load.measured));
   output.line("  {:.0f} ops/s   p50 {:.0f} us   p99 {:.0f} us   max {:.0f} us", load_rate(load),
               microseconds(load.latency.quantile(0.5)), microseconds(load.latency.quantile(0.99)),
               microseconds(load.latency.max()));

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/percentile.h"
+#include "base/plural.h"
 #include "base/units.h"
 #include "bench/failure.h"
 #include "chaos/runner/scratch.h"
@@ -54,8 +55,8 @@ Output failure_bench_output(const bench::FailureOptions& options, const bench::F
   }
   for (const auto& [name, count] : report.counts) output.line("  {:<34} {}", name, count);
   for (const auto& [name, rounds] : report.numbers) output.line("  {:<34} {:.2f}", name, bench::median(rounds));
-  output.line("  {} requests, {} failed, {} stale reads, {} acknowledged writes lost", report.requests, report.failed,
-              report.stale, report.lost);
+  output.line("  {} requests, {} failed, {}, {} lost", report.requests, report.failed,
+              counted_ungrouped(report.stale, "stale read"), counted_ungrouped(report.lost, "acknowledged write"));
   for (const std::string& complaint : report.complaints) output.line("    {}", complaint);
   const auto too_slow =
       report.figures.empty() ? std::nullopt : bench::too_slow(report.figures.front(), options.p95_max);

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "base/plural.h"
 #include "base/printable.h"
 #include "chaos/check/bare_history.h"
 #include "chaos/report/anomalies.h"
@@ -72,24 +73,27 @@ void add_verdict_lines(Output& output, const KeyspaceVerdict& one, history::Scal
   for (const std::string& error : one.sufficiency.errors) add_history_line(output, error);
   for (const auto& [model, count] : one.models) {
     if (model != check::Model::txn)
-      output.line("  {:<10} {:>9} operations on {} keys", check::to_string(model), count.operations, count.keys);
+      output.line("  {:<10} {:>9} {} on {}", check::to_string(model), count.operations,
+                  count.operations == 1 ? "operation" : "operations", counted_ungrouped(count.keys, "key"));
   }
   if (one.isolation.transactions > 0) output.text(chaos::report::isolation_text(one.isolation));
   if (one.staleness.stale > 0) {
     const std::string age = fmt::format("; the worst was {:.3f} s behind", to_seconds(one.staleness.worst));
-    output.line("  {} stale reads{}", one.staleness.stale, scale == history::Scale::time ? age : "");
+    output.line("  {}{}", counted_ungrouped(one.staleness.stale, "stale read"),
+                scale == history::Scale::time ? age : "");
   }
   if (const check::VisibilityReport& seen = one.visibility; seen.judged > 0) {
-    output.line("  {} reads had to see a write, by their {}; {} missed one", seen.judged,
-                one.mode == Mode::cp ? "maximum staleness" : "level", seen.missed.size());
+    output.line("  {} had to see a write, by {} {}; {} missed one", counted_ungrouped(seen.judged, "read"),
+                seen.judged == 1 ? "its" : "their", one.mode == Mode::cp ? "maximum staleness" : "level",
+                seen.missed.size());
     if (!seen.missed.empty())
       add_history_line(output, fmt::format("{} (operations {})", seen.reason, witness_text(seen.witness)));
   }
   if (!one.staleness.phantoms.empty())
     output.line(
-        "  {} reads returned a value that no client had written: operation {}\n"
+        "  {} returned a value that no client had written: operation {}\n"
         "  (every key starts absent: record an initial value as a write)",
-        one.staleness.phantoms.size(), one.staleness.phantoms.front());
+        counted_ungrouped(one.staleness.phantoms.size(), "read"), one.staleness.phantoms.front());
   for (std::size_t i = 0; i < std::min(one.findings.size(), findings_shown); ++i) {
     const auto& [model, finding] = one.findings[i];
     add_history_line(output,
@@ -97,7 +101,8 @@ void add_verdict_lines(Output& output, const KeyspaceVerdict& one, history::Scal
                                  finding.reason,
                                  finding.witness.empty() ? "" : " (operations " + witness_text(finding.witness) + ")"));
   }
-  if (one.findings.size() > findings_shown) output.line("  and {} more keys", one.findings.size() - findings_shown);
+  if (one.findings.size() > findings_shown)
+    output.line("  and {}", counted_ungrouped(one.findings.size() - findings_shown, "more key"));
   for (const std::string& note : one.notes) add_history_line(output, note);
 }
 

@@ -7,6 +7,7 @@
 
 #include "admin/agreement.h"
 #include "admin/members.h"
+#include "base/plural.h"
 #include "base/units.h"
 #include "cli/command/command.h"
 #include "cli/common/fresh_view.h"
@@ -34,8 +35,9 @@ struct Compared {
 };
 
 std::string progress_of(const Compared& compared) {
-  return fmt::format("{} of {} partitions differ, {} nodes are unreachable", compared.copies.differing().size(),
-                     compared.keyspace.partitions.size(), compared.copies.silent.size());
+  return fmt::format("{} of {} partitions differ, {} unreachable", compared.copies.differing().size(),
+                     compared.keyspace.partitions.size(),
+                     counted_ungrouped(compared.copies.silent.size(), "node is", "nodes are"));
 }
 
 Result<Compared> compare(const ConvergeOptions& options, const std::vector<std::string>& endpoints) {
@@ -67,15 +69,16 @@ void add_comparison_text(Output& output, const Compared& compared) {
       nodes += (nodes.empty() ? "" : " ") + to_string(node);
     }
     std::string held;
-    for (const auto& [hash, state] : states) held += fmt::format("  {} keys on {}", state.first, state.second);
+    for (const auto& [hash, state] : states)
+      held += fmt::format("  {} on {}", counted_ungrouped(state.first, "key"), state.second);
     output.line("{:<16} differs:{}{}", name_of(compared.keyspace, partition), held,
                 is_moving(compared.keyspace, partition) ? "  (moving)" : "");
   }
   for (const auto& [node, why] : copies.silent)
     output.line("{} is unreachable or cannot read a record, so its data was not compared ({})", to_string(node), why);
   if (copies.agree()) {
-    output.line("all replicas of {} agree: {} keys, tombstones included, after {:.1f} s", compared.keyspace.name,
-                copies.keys(), to_seconds(compared.took));
+    output.line("all replicas of {} agree: {}, tombstones included, after {:.1f} s", compared.keyspace.name,
+                counted_ungrouped(copies.keys(), "key"), to_seconds(compared.took));
   } else {
     output.line("the replicas of {} did not converge within {:.0f} s; to see pending hints, run rift hints",
                 compared.keyspace.name, to_seconds(compared.took));

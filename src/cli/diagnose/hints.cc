@@ -8,6 +8,7 @@
 
 #include "admin/members.h"
 #include "admin/moves.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "base/wall.h"
@@ -139,7 +140,8 @@ void add_hints_text(Output& output, const HintReport& report) {
   if (report.entries.empty()) output.line("no pending hints{}", report.silent.empty() ? "" : " on the reachable nodes");
   if (report.moving > 0)
     output.line("{} moving; to see the progress, run rift status", counted(report.moving, "partition"));
-  if (report.under_way > 0) output.line("{} requests are in flight", report.under_way);
+  if (report.under_way > 0)
+    output.line("{} in flight", counted_ungrouped(report.under_way, "request is", "requests are"));
   for (const auto& [node, why] : report.silent)
     output.line("{:<16} {} is unreachable, so its pending hints are unknown ({})", "", to_string(node), why);
 }

@@ -8,6 +8,7 @@
 #include "admin/members.h"
 #include "base/limits.h"
 #include "base/node_list.h"
+#include "base/plural.h"
 #include "base/text.h"
 #include "cli/command/command.h"
 #include "cli/common/flags.h"
@@ -105,7 +106,8 @@ std::string details_of(Mode mode, const KeyView& view) {
   if (!view.hinted.empty()) text += fmt::format("   pending hint for {}", names_of(view.hinted));
   // The owners with a bulk hint that covers this version.
   if (!view.dirty.empty()) text += fmt::format("   pending bulk hint for {}", names_of(view.dirty));
-  if (view.pending > 0) text += fmt::format("   {} requests in flight for this key's partition", view.pending);
+  if (view.pending > 0)
+    text += fmt::format("   {} in flight for this key's partition", counted_ungrouped(view.pending, "request"));
   return text;
 }
 
@@ -117,7 +119,7 @@ void add_value_line(Output& output, const KeyView& view) {
 
 void add_part_lines(Output& output, topology::Merge merge, const std::vector<KeyView::Part>& parts) {
   const std::size_t hidden = parts.size() - std::min(parts.size(), shown_parts_max);
-  if (hidden > 0) output.line("         {} older writes omitted; see -o json", hidden);
+  if (hidden > 0) output.line("         {} omitted; see -o json", counted_ungrouped(hidden, "older write"));
   for (const KeyView::Part& part : std::span(parts).subspan(hidden)) {
     output.line("         {} via {}: {}", moment_text(written_at({.hlc = part.hlc})), to_string(part.node),
                 merge == topology::Merge::counter ? fmt::format("{:+}", part.delta) : Json(part.value).dump());

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/plural.h"
 #include "table/table.h"
 
 namespace rift::cli {
@@ -146,7 +147,7 @@ std::vector<std::string> frame_lines(const TopFrame& frame, std::size_t rows) {
   if (lines.size() <= rows) return lines;
   const std::size_t hidden = lines.size() - rows + 1;
   lines.resize(rows - 1);
-  lines.push_back(fmt::format("... and {} more lines", hidden));
+  lines.push_back(fmt::format("... and {}", counted_ungrouped(hidden, "more line")));
   return lines;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "admin/bootstrap.h"
+#include "base/plural.h"
 #include "cli/command/command.h"
 #include "cli/local/cluster_command.h"
 #include "cli/local/cluster_regions.h"
@@ -86,7 +87,7 @@ Output bootstrap_cluster(const BootstrapOptions& options, const Console&) {
   const auto id = admin::found_cluster(options.endpoints, {.allow_teaching = options.allow_teaching});
   if (!id) return cluster_refusal(id.error());
   Output output(Json{{"schema", "rift.cluster_init/1"}, {"cluster", to_string(*id)}});
-  output.line("cluster {} bootstrapped on {} nodes", to_string(*id), options.endpoints.size());
+  output.line("cluster {} bootstrapped on {}", to_string(*id), counted_ungrouped(options.endpoints.size(), "node"));
   return output;
 }
 

@@ -50,8 +50,9 @@ Output cut_links(const NetOptions& options, const Console&) {
   if (!answer) return net_refusal(options, answer.error());
   const Json cut = Json::parse(*answer);
   Output output = net_output("rift.net_cut/1", cut);
-  output.line("{0}   {1}   {2} links cut{3}   heal with: rift net heal {0}{4}", cut["cut"].text(), cut["groups"].text(),
-              cut["links"].text(), options.one_way ? " (one way)" : "", options.cluster.flag());
+  output.line("{0}   {1}   {2} {5} cut{3}   heal with: rift net heal {0}{4}", cut["cut"].text(), cut["groups"].text(),
+              cut["links"].text(), options.one_way ? " (one way)" : "", options.cluster.flag(),
+              cut["links"].text() == "1" ? "link" : "links");
   return output;
 }
 

@@ -116,7 +116,7 @@ TEST_F(FailureRound, AGapReachesToTheEdgesOfItsStepAndNoRequestMayFail) {
   EXPECT_FALSE(report.is_violation);
   put(1400, 1500, Outcome::unknown);
   outcome.why_inconclusive = "this machine was busy";
-  EXPECT_THAT(add(Failure::rolling), HasSubstr("INCONCLUSIVE: 1 requests failed, but this machine was busy"));
+  EXPECT_THAT(add(Failure::rolling), HasSubstr("INCONCLUSIVE: 1 request failed, but this machine was busy"));
   EXPECT_FALSE(report.is_violation);
   outcome.why_inconclusive.clear();
   report = {};

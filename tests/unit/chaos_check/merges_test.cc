@@ -51,7 +51,7 @@ TEST(MergedSet, HasEveryConfirmedItemAndNoRefusedOne) {
             "set"};
   EXPECT_EQ(run.ending_with({"milk tea"}).verdict, Verdict::pass);
   EXPECT_EQ(run.ending_with({"milk rice tea"}).verdict, Verdict::pass);
-  expect_failure(run.ending_with({"tea"}), "1 acknowledged writes are missing");
+  expect_failure(run.ending_with({"tea"}), "1 acknowledged write is missing");
   expect_failure(run.ending_with({"milk soap tea"}), "in the final state match no write");
   run.facts.disk_replaced_by = at_ms(5);
   EXPECT_EQ(run.ending_with({"tea"}).verdict, Verdict::expected);
@@ -119,14 +119,14 @@ TEST(PurgedKey, ExcusesNoLaterWrite) {
   run.operations.push_back(absent("", {90'000, 90'001}));
   run.operations = history(run.operations);
   const Row row = run.ending_with({});
-  expect_failure(row, "1 acknowledged writes are missing");
+  expect_failure(row, "1 acknowledged write is missing");
   EXPECT_EQ(row.sessions.unread_writes, 1U);
 }
 
 TEST(PurgedKey, MayComeBackOnlyAfterAGracePeriod) {
   ApRun run = deleted_key();
   const std::vector<Held> zombie = {Held("a", "1.1.1.1")};
-  expect_failure(run.ending_with(zombie), "acknowledged writes are missing");
+  expect_failure(run.ending_with(zombie), "missing, although no newer write replaced");
   run.grace = true;
   const Row row = run.ending_with(zombie);
   EXPECT_EQ(row.verdict, Verdict::expected);

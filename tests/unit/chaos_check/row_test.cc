@@ -184,10 +184,10 @@ TEST(Row, ForbidsAValueFromNowhereInBothModes) {
     Sample read = is_ap ? ap_sample() : Sample();
     read.first(Kind::read, 1'000).value = "from nowhere";
     read.first(Kind::read, 1'000).version = "99";
-    expect(read.judge(), Verdict::fail, "1 reads returned a value that matches no write");
+    expect(read.judge(), Verdict::fail, "1 read returned a value that matches no write");
     Sample left = is_ap ? ap_sample() : Sample();
     (*left.last)["never written"] = {"from nowhere"};
-    expect(left.judge(), Verdict::fail, "1 values in the final state match no write");
+    expect(left.judge(), Verdict::fail, "1 value in the final state matches no write");
   }
 }
 

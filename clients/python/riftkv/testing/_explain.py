@@ -22,8 +22,9 @@ def explain(keyspace: dict[str, Any], history: list[bytes]) -> Iterator[str]:
         yield f"  {finding['model']} {finding['key']}: {finding['reason']}"
         for number in sorted(map(int, finding["witness"][:WITNESSES_MAX])):
             yield f"    operation {number}: {_describe(history[number - 1:])}"
-    if len(keyspace["findings"]) > FINDINGS_MAX:
-        yield f"  and {len(keyspace['findings']) - FINDINGS_MAX} more keys"
+    omitted = len(keyspace["findings"]) - FINDINGS_MAX
+    if omitted > 0:
+        yield f"  and {omitted} more {'key' if omitted == 1 else 'keys'}"
 
 
 def _describe(lines: list[bytes]) -> str:
