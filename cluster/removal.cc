@@ -10,6 +10,7 @@
 
 #include "cluster/folder_lock.h"
 #include "cluster/plan.h"
+#include "env/fault_board.h"
 
 namespace rift::cluster {
 namespace {
@@ -38,6 +39,17 @@ class Removal {
     if (!fs::is_empty(path, error)) keep(folder == "." ? dir_ : dir_ / folder);
     if (folder != ".") fs::remove(path, error);
     return {};
+  }
+  // Only a cluster with fault injection has this file, so the content must show who made it.
+  Result<void> clear_fault_board(const fs::path& folder) {
+    const fs::path path = files_ / folder / "faults";
+    std::error_code error;
+    if (!is_inside(folder) || !fs::is_regular_file(fs::symlink_status(path, error)) || !env::FaultBoard::open(path))
+      return {};
+    fs::remove(path, error);
+    if (!error) return {};
+    return rift::fail(Code::io,
+                      fmt::format("cannot delete {}: {}", (dir_ / folder / "faults").string(), error.message()));
   }
   std::vector<std::string> remaining() && { return std::move(remaining_); }
 
@@ -72,6 +84,7 @@ Result<std::vector<std::string>> remove_cluster(const std::string& dir) {
   for (const NodePlan& node : plan.nodes) {
     const fs::path folder = to_string(node.node);
     TRY(removal.clear(folder / "data", {"store", "format"}));
+    TRY(removal.clear_fault_board(folder));
     TRY(removal.clear(folder, {"node.toml", "log", "log.1"}));
   }
   // Delete the plan last, so that an interrupted removal can be repeated.

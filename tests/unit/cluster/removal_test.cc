@@ -4,6 +4,7 @@
 
 #include "cluster/folder_lock.h"
 #include "cluster/plan.h"
+#include "env/fault_board.h"
 #include "tests/unit/cluster/folder.h"
 
 namespace rift::cluster {
@@ -30,6 +31,7 @@ struct Removal : testing::Test {
 };
 
 TEST_F(Removal, LeavesNothingOfACluster) {
+  ASSERT_TRUE(env::FaultBoard::create(dir + "/n1/faults"));
   EXPECT_THAT(MUST(remove_cluster(dir)), IsEmpty());
   EXPECT_FALSE(fs::exists(dir));
   EXPECT_EQ(remove_cluster(dir).error().code, Code::invalid);
@@ -38,6 +40,7 @@ TEST_F(Removal, LeavesNothingOfACluster) {
 
 TEST_F(Removal, TouchesNothingThatIsNotTheClusters) {
   folder.write("c/n1/notes", "mine");
+  folder.write("c/n1/faults", std::string(100, 'x'));
   fs::create_directory(folder.path() + "/elsewhere");
   fs::create_directory(folder.path() + "/elsewhere/store");
   folder.write("elsewhere/store/000007.sst", "precious");
@@ -46,6 +49,7 @@ TEST_F(Removal, TouchesNothingThatIsNotTheClusters) {
   fs::create_directory(dir + "/n2/log.2");
   EXPECT_THAT(MUST(remove_cluster(dir)), ElementsAre(dir + "/n1", dir + "/n2"));
   EXPECT_EQ(folder.read("c/n1/notes"), "mine");
+  EXPECT_EQ(folder.read("c/n1/faults"), std::string(100, 'x'));
   EXPECT_EQ(folder.read("elsewhere/store/000007.sst"), "precious");
   EXPECT_FALSE(fs::exists(dir + "/n1/data"));
   EXPECT_FALSE(fs::exists(dir + "/cluster.json"));
