@@ -230,7 +230,13 @@ void Caller::expire(Open& open, Time now) {
       refuse(open.id, sent ? Code::timeout : Code::not_ready,
              sent ? fmt::format("no response{} in time (attempts: {})", awaited(open), open.sent)
                   : "the request was never sent: the client has no cluster map yet, or too many requests are queued");
-  if (open.refusal) response.why += "; last refusal: " + open.refusal->why;
+  if (open.refusal) {
+    // A refusal may say that nothing was written, which holds for its own attempt only.
+    response.why +=
+        open.nature == Nature::read
+            ? "; last refusal: " + open.refusal->why
+            : fmt::format("; one attempt was refused ({}), but another may still take effect", open.refusal->why);
+  }
   finish(open, std::move(response), now);
 }
 

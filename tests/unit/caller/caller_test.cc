@@ -97,6 +97,18 @@ TEST(Caller, WhoeverForwardedToANodeThatStopsIsNotAvoidedForIt) {
   EXPECT_EQ(w.sent().node, NodeId(1));
 }
 
+TEST(Caller, ATimeoutSaysThatARefusalConcernsOneAttempt) {
+  World w;
+  w.open_window();
+  w.put(1, "bank", milliseconds(3000));
+  w.answer(w.sent(), Code::not_leader);
+  w.wait();
+  w.pass(milliseconds(3000));
+  const Response end = w.ended().response;
+  EXPECT_EQ(end.outcome, Outcome::unknown);
+  EXPECT_TRUE(end.why.ends_with("but another may still take effect")) << end.why;
+}
+
 TEST(Caller, ARefusalAfterALostCopyIsNoProof) {
   World w;
   w.open_window();
