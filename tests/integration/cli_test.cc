@@ -305,5 +305,11 @@ TEST_F(CliTest, TheSimulatorAnswersInItsSchema) {
   EXPECT_EQ(run({"sim", "--seeds", "5..1"}).exit, usage);
 }
 
+TEST_F(CliTest, ARepeatedTransactionSaysThatItIsADuplicate) {
+  const std::vector<std::string> words = {"txn", "--ks", "bank", "--request-id", "twice", "then incr repeated 1"};
+  EXPECT_EQ(run(words).err.find("duplicate request"), std::string::npos);
+  EXPECT_NE(run(words).err.find("duplicate request"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace rift::cli_test

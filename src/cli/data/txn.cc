@@ -93,6 +93,8 @@ Output run_txn(const TxnOptions& options, const Console& console) {
     if (answer.is_done()) complete(*request, console.format(), *answer.results);
     const Show show{.name = "txn", .took = stopwatch.elapsed(), .summary = txn_summary(answer)};
     Output output = reply_output(console, show, answer);
+    if (answer.is_done() && answer.receipt.duplicate)
+      output.note("duplicate request: the transaction had already run, and did not run again");
     if (options.lines.empty()) output.note("lines read: {}", statements->size());
     if (!answer.is_done() || answer.results->succeeded) return output;
     output.note("CONDITION FAILED: the 'then' steps did not run{}",
