@@ -89,7 +89,8 @@ TEST(EmptyName, OfACutMeansEveryCutAndIsAskedAboutOnATerminal) {
   const test::Folder folder;
   std::atomic<int> heals = 0;
   const auto supervisor =
-      MUST(cluster::ControlServer::create(cluster::control_path(folder.path()), [&](const std::string&) {
+      MUST(cluster::ControlServer::create(cluster::control_path(folder.path()), [&](const std::string& request) {
+        if (request.find("heal") == std::string::npos) return std::string(R"({"ok":true,"links":[]})");
         ++heals;
         return std::string(R"({"ok":true,"healed":[{"cut":"cut-1","groups":"n1 / n2","proof":[]}]})");
       }));

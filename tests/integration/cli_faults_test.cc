@@ -35,7 +35,9 @@ TEST_F(CliTest, AMinorityRefusesInCpAndAnswersInApUntilTheHeal) {
         0U);
   }
   run_json({"net", "delay", "n1>rest", "20ms"}, done, "net_change");
+  EXPECT_NE(run({"net", "heal"}).err.find("a delay remains on n1>n2 and 1 more"), std::string::npos);
   run_json({"net", "delay", "n1>rest", "0s"}, done, "net_change");
+  EXPECT_EQ(run({"net", "heal"}).err, "");
   EXPECT_EQ(run({"net", "cut", "n1", "/", "n9"}).exit, not_done);
   EXPECT_EQ(run({"net", "heal", "cut-99"}).exit, not_done);
   EXPECT_EQ(run({"net", "delay", "n1", "20ms"}).exit, usage);

@@ -65,6 +65,32 @@ bool has_blocked_every_link(const Json& cut) {
   return !links.empty() && std::ranges::all_of(links, has_blocked);
 }
 
+// A heal ends only cuts. Names the other faults that the links still have.
+void note_remaining_faults(Output& output, const ClusterChoice& cluster) {
+  struct Remedy {
+    const char* verb;
+    const char* amount;
+    std::vector<const char*> fields;  // of a link in the answer
+  };
+  const Remedy remedies[] = {
+      {"delay", "0ms", {"delay_ms", "jitter_ms"}}, {"loss", "0%", {"loss"}}, {"limit", "0", {"limit_mbit"}}};
+  const auto answer = ask_supervisor(cluster.folder(), {.verb = "show"});
+  if (!answer) return;
+  const std::vector<Json> links = Json::parse(*answer)["links"].elements();
+  for (const Remedy& remedy : remedies) {
+    Words names;
+    for (const Json& link : links) {
+      if (std::ranges::any_of(remedy.fields, [&](const char* field) { return link[field].number() != 0; }))
+        names.push_back(link["from"].text() + ">" + link["to"].text());
+    }
+    if (names.empty()) continue;
+    const std::string others =
+        names.size() == 1 ? "" : fmt::format(" and {} more (see rift net show)", names.size() - 1);
+    output.note("a {0} remains on {1}{2}; remove it with: rift net {0} '{1}' {3}{4}", remedy.verb, names.front(),
+                others, remedy.amount, cluster.flag());
+  }
+}
+
 Output heal_links(const NetOptions& options, const Console& console) {
   const bool is_empty_name = options.cut && options.cut->empty();
   const bool asks_first = is_empty_name && console.can_ask();
@@ -90,6 +116,7 @@ Output heal_links(const NetOptions& options, const Console& console) {
                 has_blocked_every_link(cut) ? "traffic was blocked on every cut link"
                                             : "some cut links had no traffic to block");
   }
+  if (!console.is_json()) note_remaining_faults(output, options.cluster);
   return output;
 }
 
