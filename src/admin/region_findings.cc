@@ -58,7 +58,9 @@ class RegionExamination {
     for (const auto& [region, nodes] : regions_) {
       if (std::ranges::any_of(nodes, [&](NodeId node) { return survey_.status(node) != nullptr; })) continue;
       report("no node of " + region + " responds",
-             "bring it back; only if it is gone for good: rift members recover --lost " + names_of(nodes, ","),
+             "bring it back; if a node has only lost its disk, start it with an empty one and run rift members replace "
+             "NODE; only if the region is gone for good: rift members recover --lost " +
+                 names_of(nodes, ","),
              Diagnosis::Severity::problem);
     }
   }

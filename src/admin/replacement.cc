@@ -1,5 +1,6 @@
 // The part of Members that checks whether acknowledged writes outlive a disk that is replaced.
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
@@ -58,10 +59,27 @@ bool needs_old_disk(const Survey& survey, const Group& group, NodeId node, std::
   return may_hold;
 }
 
+// Returns "bank/0, carts (all 16 partitions), likes (partitions 0, 2)".
+std::string partitions_by_keyspace(const Survey& survey, const std::vector<const Group*>& groups) {
+  std::map<std::string, std::vector<std::string>> numbers;
+  for (const Group* group : groups) numbers[group->keyspace].push_back(group->name.substr(group->name.find('/') + 1));
+  std::vector<std::string> parts;
+  for (const auto& [keyspace, own] : numbers) {
+    if (own.size() == 1) {
+      parts.push_back(fmt::format("{}/{}", keyspace, own.front()));
+    } else if (std::ssize(own) == std::ranges::count(survey.groups, keyspace, &Group::keyspace)) {
+      parts.push_back(fmt::format("{} (all {} partitions)", keyspace, own.size()));
+    } else {
+      parts.push_back(fmt::format("{} (partitions {})", keyspace, fmt::join(own, ", ")));
+    }
+  }
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
 }  // namespace
 
 Result<void> check_replacement(const Survey& survey, NodeId node) {
-  std::vector<std::string> endangered;
+  std::vector<const Group*> endangered;
   std::set<NodeId> missing;
   for (const Group& group : survey.groups) {
     std::vector<NodeId> incomplete;
@@ -71,7 +89,7 @@ Result<void> check_replacement(const Survey& survey, NodeId node) {
     if (!needs_old_disk(survey, group, node, incomplete.size()) &&
         !may_hold_local_writes(survey, group, node, incomplete))
       continue;
-    endangered.push_back(group.name);
+    endangered.push_back(&group);
     missing.insert(incomplete.begin(), incomplete.end());
   }
   if (endangered.empty()) return {};
@@ -80,7 +98,7 @@ Result<void> check_replacement(const Survey& survey, NodeId node) {
       fmt::format("{0}: too few other replicas are reachable and up to date{2}, so the old data directory of {1} may "
                   "hold the only copy of acknowledged writes. Restart {1} with that directory, wait until the other "
                   "replicas have caught up, or repeat the command with --accept-loss",
-                  fmt::join(endangered, ", "), to_string(node),
+                  partitions_by_keyspace(survey, endangered), to_string(node),
                   missing.empty() ? "" : fmt::format(" (missing: {})", names_of({missing.begin(), missing.end()}))));
 }
 

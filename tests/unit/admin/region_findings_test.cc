@@ -33,6 +33,9 @@ TEST(RegionFindings, BeginWithTheFirstLabel) {
   cluster.status(n3).identity.region = "us";
   EXPECT_THAT(region_warnings(cluster),
               HasSubstr("node.region of n3 is us, but the cluster map, which takes precedence, has eu"));
+  cluster.kill(n3);
+  EXPECT_THAT(region_warnings(cluster),
+              testing::ContainsRegex("no node of eu responds.*members replace.*members recover --lost n3"));
 }
 
 TEST(RegionFindings, GoByTheVotersAndNotByTheMap) {

@@ -178,6 +178,16 @@ TEST(CheckReplacement, CountsNoOwnerThatAwaitsOthersAfterALoss) {
   EXPECT_TRUE(check_replacement(cluster.survey, n3).has_value());
 }
 
+TEST(CheckReplacement, NamesAKeyspaceOnce) {
+  EmptyDisk cluster;
+  std::vector<Group>& groups = cluster.survey.groups;
+  groups.front().owners = {n3};
+  for (const char* name : {"bank/1", "bank/2"}) groups.emplace_back(Group(groups.front())).name = name;
+  EXPECT_THAT(why_not_replaced(cluster, n3), HasSubstr("bank (all 3 partitions): too few"));
+  groups.back().owners = {n1};
+  EXPECT_THAT(why_not_replaced(cluster, n3), HasSubstr("bank (partitions 0, 1): too few"));
+}
+
 TEST(CheckReplacement, IsAboutPartitionsOfThatNodeOnly) {
   EmptyDisk cluster;
   cluster.survey.groups.front().owners = {n3};
