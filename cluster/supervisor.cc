@@ -18,6 +18,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/assert.h"
+#include "base/node_list.h"
 #include "base/private_folder.h"
 #include "cluster/child.h"
 #include "cluster/log_file.h"
@@ -144,8 +145,10 @@ class Supervisor::Impl {
   Result<Node*> find(NodeId id) {
     const auto found = nodes_.find(id);
     if (found == nodes_.end()) {
-      return rift::fail(Code::invalid,
-                        to_string(id) + " was not started by `rift cluster up`: stop and start its process yourself");
+      std::vector<NodeId> started;
+      for (const auto& [known, node] : nodes_) started.push_back(known);
+      return rift::fail(Code::invalid, fmt::format("{} is not among the nodes that `rift cluster up` has started: {}",
+                                                   to_string(id), names_of(started, ", ")));
     }
     return &found->second;
   }

@@ -74,7 +74,9 @@ TEST(Supervisor, StartsKillsPausesAndRestartsByNode) {
   ASSERT_TRUE(supervisor->pause(NodeId(2)));
   supervisor->stop_all();  // must also stop a paused node
   EXPECT_EQ(report_of(*supervisor, NodeId(2)).state, NodeState::stopped);
-  EXPECT_FALSE(supervisor->pause(NodeId(9)));
+  const auto absent = supervisor->pause(NodeId(9));
+  ASSERT_FALSE(absent);
+  EXPECT_NE(absent.error().detail.find("has started: n1, n2"), std::string::npos) << absent.error().detail;
   EXPECT_NE(folder.read("cluster/n2/log").find("n2/node.toml"), std::string::npos);
 }
 
