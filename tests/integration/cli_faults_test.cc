@@ -180,6 +180,8 @@ TEST_F(CliTest, GarbageOnAnyPortEndsNoProcess) {
   EXPECT_EQ(run({"put", "--ks", "bank", "after-garbage", "v", "-c", "all"}).exit, done);
   EXPECT_EQ(run({"put", "--ks", "carts", "after-garbage", "v", "-c", "all"}).exit, done);
   const json processes = run_json({"cluster", "status"}, done, "cluster_status");
+  const std::string redis = processes.at("nodes")[0].at("redis");
+  EXPECT_NE(run({"cluster", "status"}).out.find("redis " + redis), std::string::npos);
   for (std::size_t i = 0; i < before.size(); ++i) EXPECT_EQ(processes.at("nodes")[i].at("pid"), before[i]);
 }
 

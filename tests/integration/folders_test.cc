@@ -70,7 +70,10 @@ TEST_F(Folders, AClusterThatHasLostItsQuorumComesUpAndNamesTheWayOut) {
 // still have files open whose names the new cluster uses again, and must not touch them.
 TEST_F(Folders, AForgottenClusterLeavesItsSuccessorAlone) {
   up("3");
-  ASSERT_EQ(run({"cluster", "down"}).exit, 0);
+  const Finished merged = test::Program(folder_).run_program(
+      {"/bin/sh", "-c", R"("$0" cluster down --dir "$1" 2>&1)", test::rift_binary(), dir_});
+  ASSERT_EQ(merged.exit, 0);
+  EXPECT_TRUE(merged.out.starts_with("cluster stopped")) << "the hint comes last: " << merged.out;
   up("3");
   const cluster::Plan forgotten = plan();
   test::remove_folder(dir_);

@@ -15,8 +15,8 @@ def test_replication_factor_is_an_alias_of_copies(closed: Cluster, tmp_path: Pat
     rift = closed.rift
     assert re.search(r"alias +cp +1 ", rift("keyspace create alias --mode cp --replication-factor 1"))
     assert re.search(r"alias +cp +3 ", rift("keyspace alter alias --replication-factor 3 --wait"))
-    rift(f"backup create {tmp_path} --ks alias")
-    rift(f"backup restore {tmp_path} --ks alias --as restored --replication-factor 2")
+    assert "earlier backups" in rift(f"backup create {tmp_path} --ks alias")
+    assert "earlier backups" not in rift(f"backup restore {tmp_path} --ks alias --as restored --replication-factor 2")
     assert re.search(r"restored +cp +2 ", rift("keyspace ls"))
     for name in ("alias", "restored"):
         assert rift(f"keyspace drop {name}") == f"dropped keyspace {name}\n"

@@ -70,7 +70,10 @@ Json backup_json(const backup::Manifest& manifest) {
           {"users", manifest.users.size()}};
 }
 
-void describe_backup(Output& output, const backup::Manifest& manifest, std::string_view state) {
+// What a backup has added to its folder says nothing about a restore.
+enum class NewBytes : std::uint8_t { shown, hidden };
+
+void describe_backup(Output& output, const backup::Manifest& manifest, std::string_view state, NewBytes bytes) {
   const auto seconds = static_cast<std::time_t>(manifest.made_at.time_since_epoch().count() / 1000);
   output.line("backup {} of {:%F %T} UTC{}", manifest.number, fmt::gmtime(seconds), state);
   for (const backup::SavedKeyspace& keyspace : manifest.keyspaces) {
@@ -78,9 +81,12 @@ void describe_backup(Output& output, const backup::Manifest& manifest, std::stri
     const std::string at = revisions.empty()       ? ""
                            : revisions.size() == 1 ? "   at revision " + revisions.front()
                                                    : "   each partition at its own revision";
-    output.line("  {:<16} {} {:>9} {:<4} {:>11} bytes not in earlier backups   hash {:016x}{}", keyspace.spec.name,
-                to_string(keyspace.spec.mode), keyspace.digest().keys, keyspace.digest().keys == 1 ? "key" : "keys",
-                new_bytes(manifest, keyspace), keyspace.digest().hash, at);
+    const std::string added = bytes == NewBytes::shown
+                                  ? fmt::format(" {:>11} bytes not in earlier backups", new_bytes(manifest, keyspace))
+                                  : "";
+    output.line("  {:<16} {} {:>9} {:<4}{}   hash {:016x}{}", keyspace.spec.name, to_string(keyspace.spec.mode),
+                keyspace.digest().keys, keyspace.digest().keys == 1 ? "key" : "keys", added, keyspace.digest().hash,
+                at);
     if (keyspace.spec.partitions != keyspace.partitions.size())
       output.line("    now in {}; the backup has {}", counted(keyspace.spec.partitions, "partition"),
                   keyspace.partitions.size());
@@ -94,9 +100,9 @@ void describe_backup(Output& output, const backup::Manifest& manifest, std::stri
 }
 
 Output backups_output(std::string_view state, const std::vector<backup::Manifest>& manifests,
-                      const std::map<std::uint32_t, std::string>& damaged = {}) {
+                      const std::map<std::uint32_t, std::string>& damaged = {}, NewBytes bytes = NewBytes::shown) {
   Output output(damaged.empty() ? Exit::done : Exit::not_done);
-  for (const backup::Manifest& manifest : manifests) describe_backup(output, manifest, state);
+  for (const backup::Manifest& manifest : manifests) describe_backup(output, manifest, state, bytes);
   Json document = {{"schema", "rift.backup/1"}, {"backups", Json::array_of(manifests, backup_json)}};
   if (!manifests.empty() && !manifests.front().skipped.empty()) document.set("skipped", manifests.front().skipped);
   Json corrupt;
@@ -188,8 +194,8 @@ Output restore_backup(const BackupOptions& options, const Console& console) {
   if (restored && !restored->skipped.empty())
     return backups_output(
         fmt::format(": {} restored, {} skipped and not compared", restored->keyspaces.size(), restored->skipped.size()),
-        {*restored});
-  if (restored) return backups_output(" is restored, and the hashes match", {*restored});
+        {*restored}, {}, NewBytes::hidden);
+  if (restored) return backups_output(" is restored, and the hashes match", {*restored}, {}, NewBytes::hidden);
   const Error& error = restored.error();
   const std::string folder = shell_word(options.asked.folder);
   if (error.code == Code::corruption)

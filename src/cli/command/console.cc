@@ -32,7 +32,10 @@ Exit Console::print(const Output& output) const {
   using Kind = Output::Kind;
   for (const auto& [kind, bytes] : output.pieces_) {
     if (kind == (is_json() ? Kind::json : Kind::text)) put_out(bytes);
-    if (kind == Kind::warning || (kind == Kind::note && !is_json())) say(stderr, bytes);
+    if (kind == Kind::warning || (kind == Kind::note && !is_json())) {
+      flush_out();  // keeps the order if both streams go to one file or pipe
+      say(stderr, bytes);
+    }
   }
   return output.exit;
 }

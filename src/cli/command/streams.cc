@@ -29,8 +29,12 @@ Result<void> put_out_now(const std::string& text) {
   return rift::fail(Code::io, why);
 }
 
-Exit end_output(Exit exit) {
+void flush_out() {
   if (std::fflush(stdout) != 0 && first_write_errno == 0) first_write_errno = errno;
+}
+
+Exit end_output(Exit exit) {
+  flush_out();
   if (first_write_errno == 0) return exit;
   const Exit lost = lost_output(std::strerror(first_write_errno));
   return exit == Exit::done ? lost : exit;

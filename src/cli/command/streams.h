@@ -16,6 +16,8 @@ namespace rift::cli {
 
 // Writes to stdout. If that fails, end_output() reports it.
 void put_out(const std::string& text);
+// Writes what put_out() has buffered. end_output() reports a failure.
+void flush_out();
 // Writes and flushes. After an error, the caller must call lost_output() and return its exit code:
 // end_output() does not know of this error. Any thread, but only one at a time.
 Result<void> put_out_now(const std::string& text);

@@ -45,11 +45,12 @@ Output stop_local_cluster(const ClusterChoice& cluster, const Console&) {
 }
 
 std::string processes_text(const Json& nodes) {
-  table::Table rows{.columns = {{.width = 4}, {.width = 8}, {.width = 18}, {.width = 24}, {.width = 23}, {}},
-                    .indent = 2};
+  table::Table rows{
+      .columns = {{.width = 4}, {.width = 8}, {.width = 18}, {.width = 24}, {.width = 23}, {.width = 24}, {}},
+      .indent = 2};
   for (const Json& node : nodes.elements()) {
     rows.add({node["node"].text(), node["state"].text(), node["listen"].text(), "peers " + node["peer_listen"].text(),
-              "http " + node["http"].text(),
+              "http " + node["http"].text(), node["redis"].text().empty() ? "" : "redis " + node["redis"].text(),
               node["pid"].number() != 0 ? "pid " + node["pid"].dump() : node["exit"].text()});
   }
   return table::terminal(rows);
