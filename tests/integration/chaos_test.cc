@@ -114,6 +114,7 @@ TEST(Chaos, OrdinaryExperimentsAccuseNoCluster) {
     const std::string path = write_file(folder, "mine.toml", text);
     const Finished run = Program(folder).run({"chaos", "run", path, "--on", "sim", "--out", folder.path() + "/out"});
     EXPECT_EQ(run.exit, 0) << text << run.out << run.err;
+    EXPECT_EQ(run.out.find("; the reasons are above"), std::string::npos) << run.out;
   }
 }
 

@@ -65,7 +65,9 @@ def test_a_failing_point_fails_the_sweep_and_can_be_replayed() -> None:
     value, _, words = saved()
     assert done.returncode == 4 and json.loads(done.stdout) == value
     assert "FAIL with load.1.level=one" in words and "FAIL with load.1.level=majority" not in words
-    assert subprocess.run([*SWEEP[:2], "run", value["points"][0]["runs"][0]["file"], "--on", "sim"]).returncode == 4
+    again = subprocess.run([*SWEEP[:2], "run", value["points"][0]["runs"][0]["file"], "--on", "sim"],
+                           stdout=subprocess.PIPE, text=True)
+    assert again.returncode == 4 and "\nverdict  FAIL for " in again.stdout
 
 
 def test_an_anomaly_must_show_at_every_point_unless_only_promises_count() -> None:
