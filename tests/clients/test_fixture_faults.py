@@ -1,7 +1,9 @@
 """Each fault of riftkv.testing has its effect, and heal() ends it."""
 from __future__ import annotations
 
+import json
 import os
+import re
 import time
 from pathlib import Path
 from typing import Iterator
@@ -73,6 +75,9 @@ def test_a_stale_read_at_one_fails_a_cp_keyspace(cluster: Cluster) -> None:
     with pytest.raises(AssertionError, match="bank: FAIL\n  stale reads: 1") as failed:
         cluster.assert_linearizable()
     assert " at ONE via n3" in str(failed.value)
+    events = [json.loads(line)["time"] for line in cluster.history.read_bytes().splitlines()]
+    seconds = [float(text) for text in re.findall(r"(\d+\.\d+) s\b", str(failed.value))]
+    assert seconds and max(seconds) < (max(events) - min(events)) / 1e9 + 1, "times count from the first event"
 
 
 def test_an_atomic_ap_keyspace_passes(cluster: Cluster) -> None:

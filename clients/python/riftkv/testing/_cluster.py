@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import json
 import os
+import re
 import shlex
 import socket
 import subprocess
@@ -263,7 +264,7 @@ class Cluster:
         """Returns the checker's report."""
         if all(json.loads(line)["process"] == "nemesis" for line in history):
             return {"keyspaces": [], "not_checked": []}
-        done = self._run("check", "--mode", "cp", "-o", "json", "-", stdin=b"\n".join([*history, b""]))
+        done = self._run("check", "--mode", "cp", "-o", "json", "-", stdin=_from_zero(b"\n".join([*history, b""])))
         if done.returncode not in (0, 2, 4):  # PASS, INCONCLUSIVE, FAIL
             raise _failure(done)
         return json.loads(done.stdout)
@@ -286,6 +287,13 @@ class Cluster:
 
 def _flag_value(value: str | int) -> str:
     return value.name.lower() if isinstance(value, Level) else str(value)
+
+
+def _from_zero(history: bytes) -> bytes:
+    """Counts the times from the first event. The recorded ones count from the machine's boot."""
+    moment = re.compile(rb'("(?:time|scheduled)": ?)(\d+)')
+    first = min((int(found[2]) for found in moment.finditer(history)), default=0)
+    return moment.sub(lambda found: b"%s%d" % (found[1], int(found[2]) - first), history)
 
 
 def _failure(done: subprocess.CompletedProcess[bytes]) -> ClusterError:
