@@ -1,0 +1,50 @@
+"""The examples of the manual print what their pages show. examples.py describes the syntax."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from examples import STORES, TOP, check, is_long, needed_stores, steps_of
+
+DOCS = TOP / "docs"
+PAGES = {str(page.relative_to(DOCS)): page.read_text() for page in sorted(DOCS.rglob("*.md"))}
+WITH_EXAMPLES = [name for name, page in PAGES.items() if steps_of(page)]
+
+# Pages without a `console` block, each with the reason.
+WITHOUT_EXAMPLES = {
+    "README.md": "an index",
+    "glossary.md": "an index",
+    "architecture.md": "for contributors",
+    "lab/index.md": "the site puts the lab in its place",
+}
+
+
+@pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if not is_long(PAGES[name])])
+def test_quick_page(name: str, tmp_path: Path) -> None:
+    check(PAGES[name], tmp_path)
+
+
+@pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if is_long(PAGES[name])])
+def test_long_page(name: str, tmp_path: Path) -> None:
+    if missing := [store for store in needed_stores(PAGES[name]) if not (STORES / store).exists()]:
+        pytest.skip(f"run `rift chaos install {' '.join(missing)}`")
+    check(PAGES[name], tmp_path)
+
+
+def test_each_page_for_users_has_an_example() -> None:
+    for_users = {name for name in PAGES if not name.startswith("design/")}
+    assert for_users - set(WITH_EXAMPLES) == set(WITHOUT_EXAMPLES)
+
+
+def test_what_may_vary_is_accepted(tmp_path: Path) -> None:
+    block = "$ printf 'a  1.5 ms\\nb\\nleader n2 of 3\\n'; \\\n  false    # exit 1\na 20 ms\n...\nleader n1 ...\n"
+    check(f"<!-- varies: leader n\\d -->\n```console\n{block}```\n", tmp_path)
+
+
+@pytest.mark.parametrize(
+    "block", ["$ false", "$ true # exit 2", "$ echo a", "$ true\na", "$ echo 100\n10", "$ echo NOT DONE\nDONE ...", "$ seq 2\n2\n...\n1"]
+)
+def test_a_false_example_fails(block: str, tmp_path: Path) -> None:
+    with pytest.raises(AssertionError, match="It exits with"):
+        check(f"```console\n{block}\n```\n", tmp_path)
