@@ -82,6 +82,7 @@ nav:
       - Published failures: results/published.md
   - Design:
       - Architecture: architecture.md
+      - Names in the code: design/names.md
       - cp: design/cp.md
       - Transactions: design/transactions.md
       - ap: design/ap.md
