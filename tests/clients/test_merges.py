@@ -31,7 +31,7 @@ def client(cluster: Cluster) -> Iterator[riftkv.Client]:
 
 
 def test_the_guide_merges(cluster: Cluster) -> None:
-    assert run(sys.executable, "-c", guide("python", 2), env=cluster.environment) == "[b'milk']\n1\nbuy tea, call Ann\n"
+    assert run(sys.executable, "-c", guide("python", 3), env=cluster.environment) == "[b'milk']\n1\nbuy tea, call Ann\n"
 
 
 def test_a_context_removes_only_the_siblings_that_were_read(client: riftkv.Client) -> None:

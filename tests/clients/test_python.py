@@ -57,7 +57,7 @@ def changed(watch: riftkv.Watch, count: int) -> list[bytes]:
 
 
 def test_the_programs_of_the_guide_run(cluster: Cluster) -> None:
-    assert [run(sys.executable, "-c", guide("python", i), env=cluster.environment) for i in range(2)] == GUIDE_PRINTS
+    assert [run(sys.executable, "-c", guide("python", i), env=cluster.environment) for i in (0, 2)] == GUIDE_PRINTS
 
 
 def test_what_a_result_does_not_have_cannot_be_read(client: riftkv.Client) -> None:
