@@ -31,7 +31,8 @@ def test_the_examples_of_the_guide_pass_and_fail_as_it_says() -> None:
     with new_project() as project:
         output = project.run(guide("python", 0, "pytest") + guide("python", 1, "pytest"))
         assert "1 failed, 1 passed" in output, output
-        assert all(line.removesuffix("...") in output for line in guide("text", 0, "pytest").splitlines()), output
+        shown = [line[1:] for line in guide("console", 1, "pytest").splitlines() if line.startswith("E ")]
+        assert shown and all(part.strip() in output for line in shown for part in line.split("...")), output
         assert not project.leftovers()
 
 
