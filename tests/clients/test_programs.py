@@ -15,7 +15,7 @@ import pytest
 from clusters import BUILD, TOP
 
 PAGE = (TOP / "docs/guides/test-your-program.md").read_text()
-FILES = dict(re.findall(r"Save this as `(\S+)`:\n\n```\w+\n(.*?)^```", PAGE, re.S | re.M))
+FILES = dict(re.findall(r"Save\sthis\sas\s`(\S+)`:\n\n```\w+\n(.*?)^```", PAGE, re.S | re.M))
 REDIS, SDK, GRPC, CART = re.findall(r'command = "(.*?)"', PAGE)
 MIXED = f"python3 '{TOP}/tests/clients/mixed_load.py'"
 
@@ -25,7 +25,7 @@ def experiment(home: Path, command: str, text: str = FILES["shop.toml"]) -> subp
         (home / name).write_text(content)
     environment = {**os.environ, "XDG_STATE_HOME": str(home), "TMPDIR": str(home), "PYTHONPATH": str(TOP / "clients/python"),
                    "PYTHONDONTWRITEBYTECODE": "1", "PATH": f"{BUILD}:{Path(sys.executable).parent}:{os.environ['PATH']}"}
-    return subprocess.run(re.findall("^rift chaos .*", PAGE, re.M)[0].split(), cwd=home, env=environment,
+    return subprocess.run(re.findall(r"^\$ (rift chaos .*)", PAGE, re.M)[0].split(), cwd=home, env=environment,
                           capture_output=True, text=True, timeout=300)
 
 
