@@ -19,10 +19,13 @@ WITHOUT_EXAMPLES = {
     "lab/index.md": "the site puts the lab in its place",
 }
 
+# What runs before a page. A reader of the tutorial may have started the default cluster in the README.
+BEFORE = {"tutorial.md": "```console\n$ rift cluster up --nodes 1\n...\n```\n"}
+
 
 @pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if not is_long(PAGES[name])])
 def test_quick_page(name: str, tmp_path: Path) -> None:
-    check(PAGES[name], tmp_path)
+    check(BEFORE.get(name, "") + PAGES[name], tmp_path)
 
 
 @pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if is_long(PAGES[name])])
