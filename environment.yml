@@ -32,6 +32,7 @@ dependencies:
   - zlib
   # For scripts/test.
   - benchmark
+  - curl
   - fish
   - flake8
   - git

@@ -52,7 +52,6 @@ nav:
       - Command line: reference/cli.md
       - Input files: reference/files.md
       - Locks: reference/lock.md
-      - gRPC API: reference/grpc.md
   - Operations reference:
       - Node configuration: reference/serve.md
       - Membership: reference/membership.md
