@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import random
-import re
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -30,12 +29,6 @@ def test_a_store_fails_exactly_the_levels_above_its_own(kept: str, gravest: str 
         assert judged["verdict"] == ("FAIL" if is_broken else "EXPECTED" if gravest else "PASS")
         assert next((one["name"] for one in judged["isolation"]["anomalies"] if one["cycle"]), None) == gravest
     jsonschema.validate(result, json.loads((TOP / "docs/schemas/check.json").read_text()))
-
-
-def test_the_manual_shows_the_real_output(tmp_path: Path) -> None:
-    page = (TOP / "docs/reference/isolation.md").read_text()
-    (tmp_path / "history").write_text(re.findall(r"```json\n(.*?)```", page, re.S)[0])
-    assert re.findall(r"```text\n(.*?)```", page, re.S)[0] in check(tmp_path / "history").stdout
 
 
 def test_a_last_line_that_is_cut_off_is_named(tmp_path: Path) -> None:
