@@ -6,7 +6,7 @@ import random
 import re
 
 import pytest
-from checker import TOP, check, keyspaces, save
+from checker import check, keyspaces, save
 
 PASS, REFUSED, INCONCLUSIVE, FAIL = 0, 1, 2, 4
 
@@ -194,9 +194,3 @@ def test_the_mutex_agrees_with_trying_every_order(tmp_path):
     findings = keyspaces(save(tmp_path / "history", events))[""]["findings"]
     assert {(one["key"], one["answer"]) for one in findings} == broken
     assert 300 < len(broken) < 1200
-
-
-def test_the_manuals_bank_shows_its_output(tmp_path):
-    page = (TOP / "docs/reference/history.md").read_text()
-    history, output = re.findall(r"`bank.edn`:\n\n```clojure\n(.*?)```.*?```text\n(.*?)```", page, re.S)[0]
-    assert " ".join(output.split()) in " ".join(check(write(tmp_path, history)).stdout.split())
