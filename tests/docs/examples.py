@@ -13,7 +13,7 @@ page, and the home directory is "~". A page gives further instructions in HTML c
 
     <!-- varies: leader n\\d -->    what this expression matches may differ, in the next block
     <!-- long -->                  only `scripts/test all` runs this page
-    <!-- needs: etcd redis -->     the same, and only if these stores are installed
+    <!-- needs: redis packets -->  the same, and only with these stores, or with network namespaces
 
 A block that follows the words "Save this as `NAME`:" is written to that file. Other blocks do not run.
 """
@@ -31,7 +31,7 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ.get("RIFT_BUILD", TOP / "build/release"))
-STORES = Path(os.environ.get("RIFT_STORES", TOP / "build/stores"))
+STORES = Path(os.environ.get("RIFT_STORES", BUILD.parent / "stores"))
 SECONDS_MAX = 900
 
 BLOCK = re.compile(r"(?:Save\sthis\sas\s`(\S+)`:\n\n)?((?:^<!-- varies: .* -->\n+)*)^```(\w*)\n((?:.*\n)*?)```", re.M)
@@ -64,7 +64,8 @@ class Step:
             r"(?:.*\n)*?" if line == "..." else ".*".join(map(re.escape, line.split("..."))) + r"\n"
             for line in self.lines(self.shown)
         )
-        printed = "".join(f"{line}\n" for line in self.lines(ran.output))
+        # `rift cluster up` also lists the clusters of tests that run beside this one.
+        printed = "".join(f"{line}\n" for line in self.lines(ran.output) if not line.startswith("also up "))
         return ran.exit_code == self.exit_code() and re.fullmatch(pattern, printed) is not None
 
 
@@ -88,12 +89,12 @@ def steps_of(page: str) -> list[Step]:
     return steps
 
 
-def needed_stores(page: str) -> list[str]:
+def needs_of(page: str) -> list[str]:
     return " ".join(re.findall(r"^<!-- needs: (.*) -->$", page, re.M)).split()
 
 
 def is_long(page: str) -> bool:
-    return "\n<!-- long -->\n" in page or bool(needed_stores(page))
+    return "\n<!-- long -->\n" in page or bool(needs_of(page))
 
 
 def run(steps: list[Step], home: Path) -> list[Ran]:

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import functools
+import json
+import os
+import subprocess
 from pathlib import Path
 
 import pytest
-from examples import STORES, TOP, check, is_long, needed_stores, steps_of
+from examples import BUILD, STORES, TOP, check, is_long, needs_of, steps_of
 
 DOCS = TOP / "docs"
 PAGES = {str(page.relative_to(DOCS)): page.read_text() for page in sorted(DOCS.rglob("*.md"))}
@@ -19,8 +23,16 @@ WITHOUT_EXAMPLES = {
     "lab/index.md": "the site puts the lab in its place",
 }
 
-# What runs before a page. A reader of the tutorial may have started the default cluster in the README.
+# What runs before a page. A reader of the tutorial may have started the default cluster earlier.
 BEFORE = {"tutorial.md": "```console\n$ rift cluster up --nodes 1\n...\n```\n"}
+
+
+@functools.cache
+def available() -> set[str]:
+    command = [BUILD / "rift", "chaos", "doctor", "-o", "json"]
+    found = json.loads(subprocess.run(command, env={**os.environ, "RIFT_STORES": str(STORES)}, capture_output=True).stdout)
+    stores = {store["store"] for store in found["stores"] if store["is_installed"]}
+    return stores | {"packets"} if found["packets"]["is_available"] else stores
 
 
 @pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if not is_long(PAGES[name])])
@@ -30,8 +42,8 @@ def test_quick_page(name: str, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if is_long(PAGES[name])])
 def test_long_page(name: str, tmp_path: Path) -> None:
-    if missing := [store for store in needed_stores(PAGES[name]) if not (STORES / store).exists()]:
-        pytest.skip(f"run `rift chaos install {' '.join(missing)}`")
+    if missing := set(needs_of(PAGES[name])) - available():
+        pytest.skip(f"this machine lacks {', '.join(missing)}; see `rift chaos doctor`")
     check(PAGES[name], tmp_path)
 
 
