@@ -97,8 +97,14 @@ def is_long(page: str) -> bool:
     return "\n<!-- long -->\n" in page or bool(needs_of(page))
 
 
-def run(steps: list[Step], home: Path) -> list[Ran]:
-    """Runs the steps in a directory that looks like a built clone, and stops what they have started."""
+def run(steps: list[Step]) -> list[Ran]:
+    """Runs the steps, up to the first with an unexpected exit code, and stops what they have started."""
+    with tempfile.TemporaryDirectory() as home:  # pytest's folders are too long for a socket's path
+        return run_in(Path(home), steps)
+
+
+def run_in(home: Path, steps: list[Step]) -> list[Ran]:
+    """Makes `home` look like a built clone."""
     results = home / ".results"
     results.mkdir()
     (home / "build").mkdir()
@@ -114,33 +120,38 @@ def run(steps: list[Step], home: Path) -> list[Ran]:
         "RIFT_STORES": str(STORES),
     }
     script = "trap 'kill $(jobs -p) 2>/dev/null' EXIT\n" + "".join(
-        f"{{ {step.command}\n}} >{results}/{n}.out 2>&1; echo $? >{results}/{n}.exit\n" for n, step in enumerate(steps)
+        f"{{ {step.command}\n}} >{results}/{n}.out 2>&1\n"
+        f"exit_code=$?; echo $exit_code >{results}/{n}.exit; [ $exit_code = {step.exit_code()} ] || exit 0\n"
+        for n, step in enumerate(steps)
     )
     try:
-        subprocess.run(["bash", "-c", script], cwd=home, env=environment, stdin=subprocess.DEVNULL, check=True, timeout=SECONDS_MAX)
+        subprocess.run(["bash", "-c", script], cwd=home, env=environment, stdin=subprocess.DEVNULL, timeout=SECONDS_MAX)
     finally:
         for plan in home.rglob("cluster.json"):
             subprocess.run([BUILD / "rift", "cluster", "down", "--dir", plan.parent], env=environment, capture_output=True)
     return [
         Ran(int((results / f"{n}.exit").read_text()), (results / f"{n}.out").read_text(errors="replace").replace(str(home), "~"))
-        for n in range(len(steps))
+        for n in range(len(list(results.glob("*.exit"))))
     ]
 
 
-def check(page: str, home: Path) -> None:
+def check(page: str) -> None:
     steps = steps_of(page)
-    for step, ran in zip(steps, run(steps, home)):
-        assert step.agrees_with(ran), f"$ {step.command}\nThe page shows:\n{step.shown}It exits with {ran.exit_code}, and prints:\n{ran.output}"
+    results = run(steps)
+    for step, ran in zip(steps, results):
+        assert step.agrees_with(ran), (
+            f"$ {step.command}\nThe page shows:\n{step.shown}It exits with {ran.exit_code}, and prints:\n{ran.output}"
+        )
+    assert len(results) == len(steps), f"It exits with the shell: {steps[len(results)].command}"
 
 
 def show(page: Path) -> bool:
     steps = steps_of(page.read_text())
-    with tempfile.TemporaryDirectory() as home:
-        pairs = list(zip(steps, run(steps, Path(home))))
+    pairs = list(zip(steps, run(steps)))
     for step, ran in pairs:
         verdict = "" if step.agrees_with(ran) else f"^^^ DIFFERS from the page; exit {ran.exit_code}\n"
         print(f"$ {step.command}\n{ran.output}{verdict}", end="")
-    return all(step.agrees_with(ran) for step, ran in pairs)
+    return len(pairs) == len(steps) and all(step.agrees_with(ran) for step, ran in pairs)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,6 @@ import functools
 import json
 import os
 import subprocess
-from pathlib import Path
 
 import pytest
 from examples import BUILD, STORES, TOP, check, is_long, needs_of, steps_of
@@ -36,15 +35,15 @@ def available() -> set[str]:
 
 
 @pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if not is_long(PAGES[name])])
-def test_quick_page(name: str, tmp_path: Path) -> None:
-    check(BEFORE.get(name, "") + PAGES[name], tmp_path)
+def test_quick_page(name: str) -> None:
+    check(BEFORE.get(name, "") + PAGES[name])
 
 
 @pytest.mark.parametrize("name", [name for name in WITH_EXAMPLES if is_long(PAGES[name])])
-def test_long_page(name: str, tmp_path: Path) -> None:
+def test_long_page(name: str) -> None:
     if missing := set(needs_of(PAGES[name])) - available():
         pytest.skip(f"this machine lacks {', '.join(missing)}; see `rift chaos doctor`")
-    check(PAGES[name], tmp_path)
+    check(PAGES[name])
 
 
 def test_each_page_for_users_has_an_example() -> None:
@@ -52,14 +51,16 @@ def test_each_page_for_users_has_an_example() -> None:
     assert for_users - set(WITH_EXAMPLES) == set(WITHOUT_EXAMPLES)
 
 
-def test_what_may_vary_is_accepted(tmp_path: Path) -> None:
+def test_what_may_vary_is_accepted() -> None:
     block = "$ printf 'a  1.5 ms\\nb\\nleader n2 of 3\\n'; \\\n  false    # exit 1\na 20 ms\n...\nleader n1 ...\n"
-    check(f"<!-- varies: leader n\\d -->\n```console\n{block}```\n", tmp_path)
+    check(f"<!-- varies: leader n\\d -->\n```console\n{block}```\n")
 
 
 @pytest.mark.parametrize(
-    "block", ["$ false", "$ true # exit 2", "$ echo a", "$ true\na", "$ echo 100\n10", "$ echo NOT DONE\nDONE ...", "$ seq 2\n2\n...\n1"]
+    "block",
+    ["$ false", "$ exit", "$ true # exit 2", "$ echo a", "$ true\na", "$ echo 100\n10",
+     "$ echo NOT DONE\nDONE ...", "$ seq 2\n2\n...\n1"],
 )
-def test_a_false_example_fails(block: str, tmp_path: Path) -> None:
+def test_a_false_example_fails(block: str) -> None:
     with pytest.raises(AssertionError, match="It exits with"):
-        check(f"```console\n{block}\n```\n", tmp_path)
+        check(f"```console\n{block}\n```\n")
