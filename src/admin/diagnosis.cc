@@ -73,15 +73,24 @@ void report_unreachable(Examination& it, const topology::Member& member, const E
                  : "start the node, or check its network; if its data is lost, see docs/guides/operate.md");
 }
 
+std::string remedy_for_unready(const topology::Member& member, const NodeStatus& status) {
+  if (member.state == topology::MemberState::leaving) return "let `rift members remove` finish";
+  if (member.state == topology::MemberState::lost || status.identity.disk == member.disk) return "check the node's log";
+  return fmt::format(
+      "it runs on another data directory. If its own is lost: rift members replace {}; for a whole region, see "
+      "docs/guides/regions.md",
+      to_string(member.node));
+}
+
 void examine_ports(Examination it) {
   for (const auto& [node, reply] : it.survey.nodes) {
     const topology::Member& member = *it.survey.catalog.member(node);
     if (!reply) {
       report_unreachable(it, member, reply.error());
     } else if (!reply->status.ready && !health::disk_hangs(reply->status)) {
-      it.report(
-          node, Severity::problem, fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
-          member.state == topology::MemberState::leaving ? "let `rift members remove` finish" : "check the node's log");
+      it.report(node, Severity::problem,
+                fmt::format("{} is not ready: {}", to_string(node), reply->status.not_ready_because),
+                remedy_for_unready(member, reply->status));
     }
   }
   it.otherwise(it.nodes.size() == 1 ? "the node responds" : fmt::format("all {} nodes respond", it.nodes.size()));

@@ -68,7 +68,8 @@ class RegionExamination {
   void report_cut_regions() {
     std::vector<NodeId> responding;
     for (const auto& [node, reply] : survey_.nodes) {
-      if (reply) responding.push_back(node);
+      // The members refuse a node on another disk, whatever its links.
+      if (reply && reply->status.identity.disk == map_.member(node)->disk) responding.push_back(node);
     }
     const auto groups = topology::by_region(map_, responding);
     for (const auto& [region, nodes] : groups) {

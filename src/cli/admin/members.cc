@@ -140,7 +140,12 @@ Result<topology::Catalog> promote_member(const Members& members, const MemberVer
 
 Result<topology::Catalog> replace_member(const Members& members, const MemberVerbOptions& options) {
   const NodeId node = TRY(parse_node(options.node));
-  return members.replace(node, options.address, options.accept_loss ? admin::OnLoss::accept : admin::OnLoss::refuse);
+  const auto on_loss = options.accept_loss ? admin::OnLoss::accept : admin::OnLoss::refuse;
+  auto map = members.replace(node, options.address, on_loss);
+  if (map)
+    tell("{0} was replaced. To wait until it has its data: rift members caught-up {0} --wait{1}\n", to_string(node),
+         options.target.flag());
+  return map;
 }
 
 Result<topology::Catalog> transfer_leadership(const Members& members, const MemberVerbOptions& options) {

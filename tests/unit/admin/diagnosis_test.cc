@@ -34,6 +34,18 @@ TEST(Diagnosis, NamesOneCauseOnce) {
   EXPECT_EQ(problems_of(cluster), "the network is partitioned: n1 / n2 / n3 | the quorum is lost in bank");
 }
 
+TEST(Diagnosis, AdvisesAReplacementAndNoHealForARegionOnNewDisks) {
+  Reported cluster(Mode::cp);
+  cluster.label({"us", "eu", "asia"});
+  cluster.isolate(n3);
+  EXPECT_THAT(problems_of(cluster), testing::HasSubstr("asia is cut off"));
+  cluster.status(n3).identity.disk = DiskId{.high = 1, .low = 2};
+  cluster.status(n3).ready = false;
+  EXPECT_THAT(problems_of(cluster), testing::Not(testing::HasSubstr("asia is cut off")));
+  EXPECT_THAT(diagnose(cluster.survey()),
+              testing::Contains(testing::Field(&Diagnosis::remedy, testing::HasSubstr("members replace n3"))));
+}
+
 TEST(Diagnosis, NamesAReplicaInARegionThatIsToHaveNone) {
   health::Survey survey = Reported(Mode::cp).survey();
   for (auto& [node, member] : survey.catalog.members) member.region = node == n3 ? "asia" : "eu";
