@@ -51,31 +51,36 @@ TEST_F(AdministratorOfThree, ADropThatWaitedInAPausedNodeSparesTheNextKeyspace) 
 }
 
 // A node that is cut off goes on trying to drop the keyspace. When the network heals, the keyspace
-// that the administrator meant is gone, and another one has its name.
+// that the administrator meant is gone, and another one has its name. At some moments, the heal
+// loses the node's request instead. So the test tries several, and one must reach the new keyspace.
 TEST_F(AdministratorOfThree, ADropThatWaitedBehindACutSparesTheNextKeyspace) {
   const topology::KeyspaceSpec spec{.name = "reborn", .mode = Mode::cp, .copies = 3, .partitions = 1};
   MUST(cluster_.create_keyspace(spec));
   const NodeId alone(1);
-  for (const NodeId other : {NodeId(2), NodeId(3)}) {
-    cluster_.network().cut(alone, other);
-    cluster_.network().cut(other, alone);
+  bool has_met_next_keyspace = false;
+  for (const int heal_after_ms : {0, 300, 600, 900, 1200}) {
+    world_.run_for(seconds(5));  // every node has the newest map
+    for (const NodeId other : {NodeId(2), NodeId(3)}) {
+      cluster_.network().cut(alone, other);
+      cluster_.network().cut(other, alone);
+    }
+    std::optional<Result<topology::Catalog>> late;
+    std::optional<Result<topology::Catalog>> created;
+    world_.run_for(seconds(3));  // the others have a leader of `_system`
+    cluster_.node(alone).admin().drop_keyspace("reborn", [&](auto result) { late = std::move(result); });
+    Admin& admin = cluster_.node(NodeId(2)).admin();
+    admin.drop_keyspace("reborn",
+                        [&](auto) { admin.create_keyspace(spec, [&](auto again) { created = std::move(again); }); });
+    ASSERT_TRUE(cluster_.wait([&] { return created.has_value(); }, seconds(20)));
+    ASSERT_TRUE(created->has_value());
+    world_.run_for(std::chrono::milliseconds(heal_after_ms));
+    cluster_.heal();
+    ASSERT_TRUE(cluster_.wait([&] { return late.has_value(); }, seconds(20)));
+    ASSERT_FALSE(late->has_value());
+    ASSERT_TRUE(cluster_.keyspace("reborn"));
+    if (late->error().detail.find("dropped and created again") != std::string::npos) has_met_next_keyspace = true;
   }
-  std::optional<Result<topology::Catalog>> late;
-  std::optional<Result<topology::Catalog>> dropped;
-  std::optional<Result<topology::Catalog>> created;
-  world_.run_for(seconds(3));  // the others have a leader of `_system`
-  cluster_.node(alone).admin().drop_keyspace("reborn", [&](auto result) { late = std::move(result); });
-  Admin& admin = cluster_.node(NodeId(2)).admin();
-  admin.drop_keyspace("reborn", [&](auto result) {
-    dropped = std::move(result);
-    admin.create_keyspace(spec, [&](auto again) { created = std::move(again); });
-  });
-  world_.run_for(seconds(2));
-  cluster_.heal();
-  ASSERT_TRUE(cluster_.wait([&] { return late && created; }, seconds(20)));
-  EXPECT_TRUE(created->has_value());
-  EXPECT_FALSE(late->has_value());
-  EXPECT_TRUE(cluster_.keyspace("reborn"));
+  EXPECT_TRUE(has_met_next_keyspace);
 }
 
 TEST_F(AdministratorOfThree, ANodeThatDoesNotRunYetIsAnOpenRequest) {
