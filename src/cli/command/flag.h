@@ -23,10 +23,9 @@ using Reader = std::function<Result<void>(const std::string&)>;
 enum class BuiltIn : std::uint8_t { help, help_all, version, format };
 
 // Where the parser stores the value. An optional tells an empty or zero value from a missing flag.
-using Destination =
-    std::variant<std::monostate, BuiltIn, bool*, std::string*, Words*, int*, std::vector<int>*, std::uint16_t*,
-                 std::uint32_t*, std::uint64_t*, double*, std::optional<std::string>*, std::optional<std::int64_t>*,
-                 std::optional<std::uint32_t>*>;
+using Destination = std::variant<std::monostate, BuiltIn, bool*, std::string*, Words*, int*, std::vector<int>*,
+                                 std::uint16_t*, std::uint32_t*, std::uint64_t*, double*, std::optional<std::string>*,
+                                 std::optional<std::int64_t>*, std::optional<std::uint32_t>*>;
 
 // What the shell offers as values, if the flag has no choices.
 enum class Offer : std::uint8_t { nothing, levels, modes, keyspaces, nodes, regions, users };
