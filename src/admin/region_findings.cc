@@ -60,7 +60,7 @@ class RegionExamination {
       report("no node of " + region + " responds",
              "bring it back; if a node has only lost its disk, start it with an empty one and run rift members replace "
              "NODE; only if the region is gone for good: rift members recover --lost " +
-                 names_of(nodes, ","),
+                 names_of(nodes, ",") + "; see docs/guides/regions.md",
              Diagnosis::Severity::problem);
     }
   }

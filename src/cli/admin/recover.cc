@@ -52,7 +52,9 @@ Output recovered_output(const RecoverOptions& options, const topology::Catalog& 
   const auto reports = check_transactions(options, catalog, at_risk);
   Json document = member_list_json("recover", catalog);
   if (!reports.empty()) document.set("transactions", torn_json(reports));
-  return Output(document).text(member_list_text(catalog)).text(torn_text(reports, options.target));
+  Output output(document);
+  output.text(member_list_text(catalog)).text(torn_text(reports, options.target));
+  return output.note("The recovery is done. To see what is left to do: rift doctor{}", options.target.flag());
 }
 
 // A program gets an error document. A person has just read the consequences, and needs one line.
