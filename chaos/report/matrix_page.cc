@@ -60,7 +60,7 @@ std::string proof_of(const std::vector<experiment::InjectedFault>& injected) {
   return text;
 }
 
-std::string cost_of(const check::Row& row) {
+std::string cost_of(const check::Row& row, const Costs& costs) {
   // A skipped row did not run its whole scenario, so its figures would mislead.
   if (row.verdict == Verdict::skipped) return "";
   const check::Measured& m = row.measured;
@@ -70,8 +70,9 @@ std::string cost_of(const check::Row& row) {
   };
   if (m.majority.all.attempts > 0) parts.push_back(fmt::format("majority served {}", percent(m.majority.all.ratio())));
   if (m.minority.all.attempts > 0) parts.push_back(fmt::format("minority served {}", percent(m.minority.all.ratio())));
-  add(m.lost.lost.size(), "lost write");
-  add(m.elements.lost.size(), "lost item");
+  const Toll lost = costs.toll.value_or(Toll());
+  add(lost.total(), "lost write");
+  if (lost.items > 0) parts.back() += fmt::format(" ({})", counted(lost.items, "item"));
   add(m.staleness.stale, "stale read");
   add(m.objects.findings.size(), "non-linearizable object");
   for (const check::Anomaly& anomaly : m.isolation.anomalies) parts.emplace_back(to_string(anomaly.kind));

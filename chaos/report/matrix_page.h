@@ -7,6 +7,7 @@
 
 #include "chaos/check/row.h"
 #include "chaos/experiment/run.h"
+#include "chaos/report/costs.h"
 
 namespace rift::chaos::report {
 
@@ -37,7 +38,8 @@ struct Matrix {
 // What the faults of a run did, in a few words. Empty if there was no fault.
 std::string proof_of(const std::vector<experiment::InjectedFault>& injected);
 // What the fault cost the clients of one keyspace, in a few words. Empty if the row was skipped.
-std::string cost_of(const check::Row& row);
+// The lost writes come from `costs`, so the matrix and the row's report give the same number.
+std::string cost_of(const check::Row& row, const Costs& costs);
 
 std::string matrix_html(const Matrix& matrix);
 std::string matrix_json(const Matrix& matrix);  // schema: docs/schemas/chaos_matrix.json

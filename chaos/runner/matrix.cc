@@ -36,7 +36,7 @@ std::vector<report::MatrixLine> lines_of(const BuiltIn& row, const Report& made)
                      .verdict = judged.verdict,
                      .reasons = judged.reasons,
                      .proof = report::proof_of(made.story.injected),
-                     .cost = report::cost_of(judged),
+                     .cost = report::cost_of(judged, made.story.costs_of(judged)),
                      .took = made.took,
                      .replay = made.story.results.replay,
                      .report = has_started ? id_of(row) + "/report.html" : ""});

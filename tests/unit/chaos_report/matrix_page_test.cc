@@ -23,7 +23,7 @@ std::string proof_of_link(std::uint64_t connections, std::uint64_t bytes) {
 }
 
 TEST(MatrixPage, CountsInSingularAndPluralAndOmitsZeros) {
-  EXPECT_EQ(cost_of(matrix_row(check::Verdict::expected)),
+  EXPECT_EQ(cost_of(matrix_row(check::Verdict::expected), {}),
             "majority served 100 %, 1,200 stale reads, 1 session violation");
   EXPECT_EQ(proof_of_link(2, 64'000), "blocked 2 connections and 64 kB");
   EXPECT_EQ(proof_of_link(0, 64'000), "blocked 64 kB");
@@ -31,7 +31,14 @@ TEST(MatrixPage, CountsInSingularAndPluralAndOmitsZeros) {
   EXPECT_EQ(proof_of_link(0, 0), "");
 }
 
-TEST(MatrixPage, ShowsNoClientImpactForASkippedRow) { EXPECT_EQ(cost_of(matrix_row(check::Verdict::skipped)), ""); }
+TEST(MatrixPage, CountsLostWritesAsTheReportDoes) {
+  Costs costs;
+  costs.toll = Toll{.items = 82, .values = 45};
+  EXPECT_EQ(cost_of(matrix_row(check::Verdict::expected), costs),
+            "majority served 100 %, 127 lost writes (82 items), 1,200 stale reads, 1 session violation");
+}
+
+TEST(MatrixPage, ShowsNoClientImpactForASkippedRow) { EXPECT_EQ(cost_of(matrix_row(check::Verdict::skipped), {}), ""); }
 
 }  // namespace
 }  // namespace rift::chaos::report
