@@ -147,8 +147,10 @@ class Supervisor::Impl {
     if (found == nodes_.end()) {
       std::vector<NodeId> started;
       for (const auto& [known, node] : nodes_) started.push_back(known);
-      return rift::fail(Code::invalid, fmt::format("{} is not among the nodes that `rift cluster up` has started: {}",
-                                                   to_string(id), names_of(started, ", ")));
+      return rift::fail(Code::invalid,
+                        fmt::format("{0} is not among the nodes that `rift cluster up` has started "
+                                    "({1}); if you have added {0} later, stop and start its process yourself",
+                                    to_string(id), names_of(started, ", ")));
     }
     return &found->second;
   }

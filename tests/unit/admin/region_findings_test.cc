@@ -33,6 +33,10 @@ TEST(RegionFindings, BeginWithTheFirstLabel) {
   cluster.status(n3).identity.region = "us";
   EXPECT_THAT(region_warnings(cluster),
               HasSubstr("node.region of n3 is us, but the cluster map, which takes precedence, has eu"));
+}
+
+TEST(RegionFindings, NameTheWaysOutForASilentRegion) {
+  auto cluster = five_nodes_in(Mode::cp, {"us", "us", "eu", "asia", "asia"});
   cluster.kill(n3);
   EXPECT_THAT(region_warnings(cluster),
               testing::ContainsRegex("no node of eu responds.*members replace.*members recover --lost n3"));

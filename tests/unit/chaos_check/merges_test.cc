@@ -52,7 +52,7 @@ TEST(MergedSet, HasEveryConfirmedItemAndNoRefusedOne) {
   EXPECT_EQ(run.ending_with({"milk tea"}).verdict, Verdict::pass);
   EXPECT_EQ(run.ending_with({"milk rice tea"}).verdict, Verdict::pass);
   expect_failure(run.ending_with({"tea"}), "1 acknowledged write is missing");
-  expect_failure(run.ending_with({"milk soap tea"}), "in the final state match no write");
+  expect_failure(run.ending_with({"milk soap tea"}), "1 value in the final state matches no write");
   run.facts.disk_replaced_by = at_ms(5);
   EXPECT_EQ(run.ending_with({"tea"}).verdict, Verdict::expected);
 }
