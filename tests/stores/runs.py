@@ -5,6 +5,8 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
+import shutil
 import subprocess
 import tempfile
 import time
@@ -68,8 +70,13 @@ class Run:
 
     def __init__(self, directory: Path, experiment: str, store: str, seed: int = 1, *options: str,
                  extra_seconds: float = 0) -> None:
-        with running(directory, experiment, "--store", store, "--seed", str(seed), *options) as (rift, _):
-            print(rift.communicate(timeout=5 * PATIENCE + extra_seconds)[0])
+        with running(directory, experiment, "--store", store, "--seed", str(seed), *options) as (rift, scratch):
+            output = rift.communicate(timeout=5 * PATIENCE + extra_seconds)[0]
+            print(output)
+            # After a FAIL of RiftKV itself, `rift` keeps the nodes' data on purpose, and says where.
+            kept = re.search(rf"logs are kept in ({re.escape(scratch)}/\S+)", output)
+            if kept and store == "rift" and rift.returncode == 4:
+                shutil.rmtree(kept[1])
         results = json.loads((directory / "out/results.json").read_text())
         jsonschema.validate(results, json.loads((TOP / "docs/schemas/results.json").read_text()))
         self.status = rift.returncode
