@@ -251,7 +251,8 @@ std::vector<std::string> find_unjudged_reads(const History& history, const Keysp
            (is_write(op) || (op.kind == Kind::read && op.value)) &&
            parse_ap_version(op.version).value_or(ApVersion()) == ApVersion();
   };
-  if (const auto count = std::ranges::count_if(history.operations, lacks_version); count > 0)
+  const auto count = static_cast<std::uint64_t>(std::ranges::count_if(history.operations, lacks_version));
+  if (count > 0)
     list.push_back(
         fmt::format("the overlap of levels, for {} without an ap version", counted_ungrouped(count, "operation")));
   const auto is_local_read = [](const Operation& op) { return op.level == Level::local_majority; };

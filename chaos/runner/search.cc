@@ -47,7 +47,7 @@ Search::Search(Options options, Listener& listener)
     : options_(std::move(options)),
       listener_(listener),
       run_{.plan = options_.plan, .on = options_.on, .out = last_run_dir(), .keep = Keep::never} {
-  const std::string command = options_.replay(last_run_dir() + "/experiment.toml") + options_.replay_suffix;
+  std::string command = options_.replay(last_run_dir() + "/experiment.toml") + options_.replay_suffix;
   run_.replay = [command](std::uint64_t) { return command; };  // the file has the seed
 }
 

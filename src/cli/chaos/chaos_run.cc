@@ -65,6 +65,7 @@ Result<std::vector<runner::Run>> plan_runs(const chaos::experiment::Experiment& 
   const auto plans = TRY(prepare_plans(experiment, options.on));
   const runner::Keep keep = options.keep ? runner::Keep::always : runner::Keep::unless_good;
   std::vector<runner::Run> runs;
+  runs.reserve(plans.size());
   for (const auto& plan : plans) runs.push_back({.plan = plan, .keep = keep, .is_strict = options.is_strict});
   if (!options.has_control) return runs;
   const auto control = TRY(chaos::search::control_of(experiment));

@@ -45,7 +45,7 @@ Result<void> create_regional_keyspaces(const std::string& endpoint, const chaos:
 std::string geography_text(const std::string& dir) {
   const auto geography = chaos::live::geography_of(cluster::read_plan(dir).value_or(cluster::Plan()));
   if (geography.empty()) return {};
-  const std::string regions = fmt::format("regions  {}\n", chaos::experiment::describe_regions(geography));
+  std::string regions = fmt::format("regions  {}\n", chaos::experiment::describe_regions(geography));
   if (geography.regions.size() == 1) return regions;
   return regions + fmt::format("         round trips: {}\n", chaos::experiment::describe_round_trips(geography));
 }

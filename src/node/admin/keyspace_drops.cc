@@ -155,7 +155,7 @@ std::vector<NodeId> KeyspaceDrops::unaware_members(const Drop& drop) const {
   return {unaware.begin(), unaware.end()};
 }
 
-void KeyspaceDrops::answer_when_heard(std::shared_ptr<const HeldAnswer> held) {
+void KeyspaceDrops::answer_when_heard(const std::shared_ptr<const HeldAnswer>& held) {
   const std::vector<NodeId> unaware = unaware_members(held->drop);
   if (unaware.empty()) return held->done(held->answer);
   const Time now = loop_.now().steady;

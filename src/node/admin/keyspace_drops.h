@@ -56,7 +56,7 @@ class KeyspaceDrops {
   void on_edited(Drop drop, Result<topology::Catalog> changed, const MapEditor::Done& done);
   void remember(const Drop& drop);
   std::vector<NodeId> unaware_members(const Drop& drop) const;
-  void answer_when_heard(std::shared_ptr<const HeldAnswer> held);
+  void answer_when_heard(const std::shared_ptr<const HeldAnswer>& held);
 
   ShardLoop& loop_;
   const MapFollower& map_;

@@ -154,7 +154,7 @@ void MapEditor::edit_until_heard(Change change, Done done) {
   });
 }
 
-void MapEditor::await_hearers(std::shared_ptr<const Announcement> announcement) {
+void MapEditor::await_hearers(const std::shared_ptr<const Announcement>& announcement) {
   const topology::Catalog& map = announcement->map;
   const bool is_stored = std::ranges::any_of(map.members, [&](const auto& member) {
     return member.second.state != topology::MemberState::lost && !map_.lacks(member.first, map);

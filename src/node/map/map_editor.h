@@ -64,7 +64,7 @@ class MapEditor {
   void retry(EditId id, Error error);
   void retry_if_harmless(EditId id, Error error);
   void finish(EditId id, Result<topology::Catalog> answer);
-  void await_hearers(std::shared_ptr<const Announcement> announcement);
+  void await_hearers(const std::shared_ptr<const Announcement>& announcement);
 
   const Options& options_;
   ShardLoop& loop_;
