@@ -1,5 +1,6 @@
 // The tables [[step]].
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/overloaded.h"
 #include "base/text.h"

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "chaos/fault/kind.h"
 #include "chaos/live/namespaces.h"

@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "chaos/runner/scratch.h"
 #include "chaos/stores/installation.h"

@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "chaos/runner/matrix.h"
 #include "cli/chaos/experiment_choice.h"

@@ -1,6 +1,7 @@
 // `rift chaos run`: runs an experiment once or with several seeds, on real processes, in the
 // simulator, or in both, and compares the verdicts.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "chaos/runner/suite.h"
 #include "chaos/search/schedules.h"

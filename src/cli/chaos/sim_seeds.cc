@@ -4,6 +4,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "cli/chaos/verdict_exit.h"
 #include "cli/common/json_parts.h"
