@@ -148,8 +148,8 @@ class Supervisor::Impl {
       std::vector<NodeId> started;
       for (const auto& [known, node] : nodes_) started.push_back(known);
       return rift::fail(Code::invalid,
-                        fmt::format("{0} is not among the nodes that `rift cluster up` has started "
-                                    "({1}); if you have added {0} later, stop and start its process yourself",
+                        fmt::format("{0} is not among the nodes that `rift cluster up` has started: "
+                                    "{1}; if you have added {0} later, stop and start its process yourself",
                                     to_string(id), names_of(started, ", ")));
     }
     return &found->second;
