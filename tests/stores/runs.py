@@ -73,7 +73,7 @@ class Run:
         with running(directory, experiment, "--store", store, "--seed", str(seed), *options) as (rift, scratch):
             output = rift.communicate(timeout=5 * PATIENCE + extra_seconds)[0]
             print(output)
-            # After a FAIL of RiftKV itself, `rift` keeps the nodes' data on purpose, and says where.
+            # After a FAIL of RiftKV, `rift` keeps the nodes' data and says where.
             kept = re.search(rf"logs are kept in ({re.escape(scratch)}/\S+)", output)
             if kept and store == "rift" and rift.returncode == 4:
                 shutil.rmtree(kept[1])
