@@ -30,7 +30,6 @@ class CliTest : public testing::Test {
     nodes_->must({"keyspace", "create", "carts", "--mode", "ap"});
   }
   static void TearDownTestSuite() { nodes_.reset(); }
-  // The nodes notice a heal a moment later. Until then they refuse what needs every copy.
   void TearDown() override {
     EXPECT_EQ(run({"net", "heal"}).exit, done);
     EXPECT_TRUE(nodes_->reach_each_other(3));

@@ -43,6 +43,18 @@ TEST_F(CliTest, AMinorityRefusesInCpAndAnswersInApUntilTheHeal) {
   EXPECT_EQ(run({"net", "delay", "n1", "20ms"}).exit, usage);
 }
 
+// The delay keeps the nodes from noticing the heal before the next command runs.
+TEST_F(CliTest, AWriteAtAllSucceedsRightAfterAHeal) {
+  const std::vector<std::string> put = {"put", "--ks", "carts", "healed", "v", "-c", "all", "--via", "n1"};
+  ASSERT_EQ(run({"net", "cut", "n3", "/", "rest"}).exit, done);
+  ASSERT_TRUE(test::eventually([&] { return run(put).exit == not_done; }));
+  ASSERT_EQ(run({"net", "delay", "n3>n1", "300ms"}).exit, done);
+  ASSERT_EQ(run({"net", "heal"}).exit, done);
+  const Finished after = run(put);
+  EXPECT_EQ(after.exit, done) << after.out << after.err;
+  ASSERT_EQ(run({"net", "delay", "n3>n1", "0ms"}).exit, done);
+}
+
 TEST_F(CliTest, AReadOfAReplicaThatIsCutOffSaysThatItMayBeStale) {
   for (const std::string keyspace : {"bank", "carts"})
     ASSERT_EQ(run({"put", "--ks", keyspace, "news", "old", "-c", "all", "--deadline", "20s"}).exit, done);

@@ -6,9 +6,12 @@
 
 #include <fmt/core.h>
 
+#include "admin/bootstrap.h"
 #include "base/units.h"
 #include "chaos/fault/kind.h"
 #include "cli/command/command.h"
+#include "cli/common/fresh_view.h"
+#include "cli/common/progress.h"
 #include "cli/local/cluster_regions.h"
 #include "cli/local/supervise.h"
 #include "table/table.h"
@@ -91,6 +94,22 @@ void note_remaining_faults(Output& output, const ClusterChoice& cluster) {
   }
 }
 
+// The nodes notice a heal only when their pings are answered again. Until then, they refuse what
+// needs the other side. So once no cut is left, wait until the running nodes reach each other.
+void await_reconnection(Output& output, const ClusterChoice& cluster, const Console& console) {
+  const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
+  if (!answer) return;
+  const Json status = Json::parse(*answer);
+  if (!status["cuts"].elements().empty()) return;
+  Words endpoints;
+  for (const Json& node : status["nodes"].elements()) {
+    if (node["state"].text() == "running") endpoints.push_back(node["listen"].text());
+  }
+  const Progress progress(console, [] { return std::string("waiting until the nodes reach each other"); });
+  for (const NodeId node : admin::wait_until_connected(await_fresh_view(endpoints)))
+    output.note("most nodes still cannot reach {}; to see why, run rift doctor{}", to_string(node), cluster.flag());
+}
+
 Output heal_links(const NetOptions& options, const Console& console) {
   const bool is_empty_name = options.cut && options.cut->empty();
   const bool asks_first = is_empty_name && console.can_ask();
@@ -116,6 +135,7 @@ Output heal_links(const NetOptions& options, const Console& console) {
                 has_blocked_every_link(cut) ? "traffic was blocked on every cut link"
                                             : "some cut links had no traffic to block");
   }
+  if (!healed.empty()) await_reconnection(output, options.cluster, console);
   if (!console.is_json()) note_remaining_faults(output, options.cluster);
   return output;
 }
@@ -269,6 +289,7 @@ Command net_cut_command() {
 Command net_heal_command() {
   Command command({.name = "net heal",
                    .summary = "Heal one cut or all cuts; to remove a delay, run rift net delay LINK 0ms",
+                   .details = "If no cut is left, waits until the running nodes reach each other again.",
                    .example = "rift net heal cut-1"});
   auto& options = runs_on_links(command, heal_links);
   command.add("cut", options.cut, "Name printed by `rift net cut` (default: all)");
