@@ -18,7 +18,31 @@ using check::Verdict;
 
 constexpr Literal matrix_style = R"css(
 td{white-space:normal;vertical-align:top}td.id,td.num{white-space:nowrap}
+td:nth-of-type(4){min-width:215px}
+dl{display:grid;grid-template-columns:minmax(0,13em) 1fr;gap:4px 18px;margin:0;font-size:14.5px}dt{font-weight:600}dd{margin:0}
 )css";
+
+constexpr Literal matrix_legend = R"html(<section class="card"><h2>How to read the table</h2><dl>
+<dt>PASS</dt><dd>Nothing broke, and there is enough evidence to say so.</dd>
+<dt>EXPECTED</dt><dd>An anomaly occurred, such as a stale read, and the keyspace permits it.</dd>
+<dt>minority, majority</dt><dd>The clients of the nodes that the fault hit or cut off; the clients of the other nodes.</dd>
+<dt>served</dt><dd>The share of their requests during the fault that got a result.</dd>
+<dt>stale reads</dt><dd>Reads that missed an acknowledged write.</dd>
+<dt>lost writes</dt><dd>Acknowledged writes that were overwritten by a write that had not seen them.
+Those that are missing from a cart at the end are also counted as items.</dd>
+<dt>session violations</dt><dd>Reads that missed the client's own write, or were older than its previous read.</dd>
+<dt>non-linearizable objects</dt><dd>Carts or counters that did not behave as a single copy would.</dd>
+<dt>measured effect</dt><dd>The proof that the fault really happened.</dd>
+</dl></section>
+)html";
+
+// "a, b" on two lines, so that no figure is torn from its words.
+Html one_per_line(std::string_view list) {
+  constexpr std::string_view separator = ", ";
+  const std::size_t end = list.find(separator);
+  if (end == std::string_view::npos) return markup("{}", list);
+  return markup("{}<br>{}", list.substr(0, end), one_per_line(list.substr(end + separator.size())));
+}
 
 std::string size_text(std::uint64_t bytes) {
   if (bytes < 10'000) return fmt::format("{} bytes", bytes);
@@ -34,8 +58,8 @@ Html line_html(const MatrixLine& line) {
   return markup(
       "<tr><th scope=\"row\">{}</th><td>{}{}</td><td class=\"id\">{} {}</td><td>{}</td>"
       "<td>{}</td><td>{}</td><td class=\"num\">{:.0f} s</td></tr>\n",
-      name, line.title, reasons, line.keyspace, mode_label(line.mode), chip_html(line.verdict), line.cost, line.proof,
-      to_seconds(line.took));
+      name, line.title, reasons, line.keyspace, mode_label(line.mode), chip_html(line.verdict), one_per_line(line.cost),
+      line.proof, to_seconds(line.took));
 }
 
 }  // namespace
@@ -100,11 +124,11 @@ std::string matrix_html(const Matrix& matrix) {
       "scope=\"col\">Row</th><th scope=\"col\">Scenario</th><th scope=\"col\">Keyspace</th><th "
       "scope=\"col\">Verdict</th><th scope=\"col\">Client impact</th><th scope=\"col\">Measured effect of the "
       "fault</th><th scope=\"col\">Time</th></tr></thead>\n"
-      "<tbody>{}</tbody></table></div>\n"
+      "<tbody>{}</tbody></table></div>\n{}"
       "<footer>To reproduce: <code>{}</code></footer></main></body></html>\n",
       html_style, matrix_style, matrix.lines.size(),
       matrix.on == "sim" ? "rows in the simulator" : "rows on real processes", sums, matrix.seed, matrix.machine, lines,
-      matrix.command);
+      matrix_legend, matrix.command);
   return page.str();
 }
 

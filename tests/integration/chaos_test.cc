@@ -41,7 +41,9 @@ TEST(Chaos, EveryVerbAnswersInItsSchema) {
   EXPECT_EQ(matrix.exit, 0) << matrix.err;
   EXPECT_EQ(schema_error(matrix.out, "chaos_matrix"), "");
   EXPECT_EQ(json::parse(matrix.out, nullptr, false).value("rows", json::array()).size(), 3U);
-  EXPECT_NE(read_text(out + "/index.html").find("C5-halves/report.html"), std::string::npos);
+  const std::string page = read_text(out + "/index.html");
+  EXPECT_NE(page.find("C5-halves/report.html"), std::string::npos);
+  EXPECT_NE(page.find("<br>minority served"), std::string::npos) << "each figure has a line of its own";
 }
 
 TEST(Chaos, ANewFileExplainsItselfAndIsNeverReplaced) {
