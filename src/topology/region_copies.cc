@@ -18,8 +18,9 @@ Result<RegionCopies> parse_region_copies(std::string_view text) {
     const std::size_t sign = entry.find('=');
     const std::string_view number = sign == std::string_view::npos ? "" : entry.substr(sign + 1);
     RegionShare share{.region = std::string(entry.substr(0, sign))};
-    const auto [end, error] = std::from_chars(number.begin(), number.end(), share.copies);
-    if (error != std::errc() || end != number.end())
+    const char* const number_end = number.data() + number.size();
+    const auto [end, error] = std::from_chars(number.data(), number_end, share.copies);
+    if (error != std::errc() || end != number_end)
       return fail(Code::invalid, "give one number, such as 3, or one for each region, such as us=3,eu=3,asia=0");
     shares.push_back(std::move(share));
     begin += entry.size() + 1;

@@ -348,7 +348,7 @@ Result<void> HintDelivery::on_want(NodeId from, const wire::HintWant& want, Turn
   for (Item& item : page) {
     if (item.state == State::offered) TRY(settle(from, delivery, item, turn));
   }
-  delivery.next_wanted = std::min(delivery.next_wanted, first);
+  delivery.next_wanted = std::min<std::size_t>(delivery.next_wanted, first);
   return progressed(from, delivery, turn);
 }
 
