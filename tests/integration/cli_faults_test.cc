@@ -49,15 +49,30 @@ TEST_F(CliTest, AWriteAtAllSucceedsRightAfterAHeal) {
   ASSERT_EQ(run({"net", "cut", "n3", "/", "rest"}).exit, done);
   ASSERT_TRUE(test::eventually([&] { return run(put).exit == not_done; }));
   ASSERT_EQ(run({"net", "delay", "n3>n1", "300ms"}).exit, done);
-  ASSERT_EQ(run({"net", "heal"}).exit, done);
+  EXPECT_FALSE(run_json({"net", "heal"}, done, "net_change").contains("unconnected"));
   const Finished after = run(put);
   EXPECT_EQ(after.exit, done) << after.out << after.err;
+  ASSERT_EQ(run({"net", "delay", "n3>n1", "0ms"}).exit, done);
+}
+
+// n1 and n2 stay cut, so the heal does not wait for them. The pings of n1 and n3 take too long.
+TEST_F(CliTest, AHealNamesTheNodesThatItDidNotReconnect) {
+  ASSERT_EQ(run({"net", "cut", "n1", "/", "n2", "--one-way"}).exit, done);
+  const json cut = run_json({"net", "cut", "n3", "/", "rest"}, done, "net_change");
+  ASSERT_TRUE(test::eventually([&] {
+    return run({"get", "--ks", "carts", "k", "-c", "majority", "--via", "n3"}).exit == not_done;
+  }));
+  ASSERT_EQ(run({"net", "delay", "n3>n1", "5s"}).exit, done);
+  const json healed = run_json({"net", "heal", cut.at("cut")}, done, "net_change");
+  EXPECT_EQ(healed.value("unconnected", json()), json::parse(R"([["n1", "n3"]])"));
   ASSERT_EQ(run({"net", "delay", "n3>n1", "0ms"}).exit, done);
 }
 
 TEST_F(CliTest, AReadOfAReplicaThatIsCutOffSaysThatItMayBeStale) {
   for (const std::string keyspace : {"bank", "carts"})
     ASSERT_EQ(run({"put", "--ks", keyspace, "news", "old", "-c", "all", "--deadline", "20s"}).exit, done);
+  // After a write at ALL, n1 has the entry, but may not have applied it.
+  ASSERT_EQ(run({"converge", "bank"}).exit, done);
   run_json({"net", "cut", "n1", "/", "n2,n3"}, done, "net_change");
   for (const std::string keyspace : {"bank", "carts"}) {
     ASSERT_EQ(run({"put", "--ks", keyspace, "news", "new", "--via", "n2", "--deadline", "20s"}).exit, done);

@@ -149,6 +149,8 @@ def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
 
         rift("members remove n1")
         assert "n1" not in rift("members list")
+        rift("net cut n1 / n3")
+        assert "unconnected" not in rift.json("net heal"), "n1 still runs, but is no member"
         assert re.match("NOT DONE .*n1 is not a member", rift.refused("members label n3 n1 --region a"), re.DOTALL)
         rift("keyspace create later --mode cp")
         assert "later" in rift("keyspace ls")

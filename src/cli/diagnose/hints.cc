@@ -13,11 +13,11 @@
 #include "base/units.h"
 #include "base/wall.h"
 #include "cli/command/command.h"
+#include "cli/common/await_until.h"
 #include "cli/common/flags.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
-#include "cli/diagnose/await_until.h"
 #include "cli/diagnose/report_parts.h"
 #include "health/replica_state.h"
 

@@ -130,7 +130,10 @@ Commands cluster_node_commands() {
   Commands all;
   for (const auto& [action, summary] : actions) {
     const std::string name = "cluster " + action;
-    Command command({.name = name, .position = 60, .summary = summary, .example = "rift " + name + " n2"});
+    About about{.name = name, .position = 60, .summary = summary, .example = "rift " + name + " n2"};
+    if (action == "resume" || action == "restart")
+      about.details = "Returns once the process runs. To wait for its replicas: rift members caught-up n2 --wait";
+    Command command(std::move(about));
     auto& options = command.runs(act_on_node);
     options.action = action;
     command.add_format();

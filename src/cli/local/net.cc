@@ -6,13 +6,11 @@
 
 #include <fmt/core.h>
 
-#include "admin/bootstrap.h"
 #include "base/units.h"
 #include "chaos/fault/kind.h"
 #include "cli/command/command.h"
-#include "cli/common/fresh_view.h"
-#include "cli/common/progress.h"
 #include "cli/local/cluster_regions.h"
+#include "cli/local/reconnection.h"
 #include "cli/local/supervise.h"
 #include "table/table.h"
 
@@ -94,20 +92,14 @@ void note_remaining_faults(Output& output, const ClusterChoice& cluster) {
   }
 }
 
-// The nodes notice a heal only when their pings are answered again. Until then, they refuse what
-// needs the other side. So once no cut is left, wait until the running nodes reach each other.
-void await_reconnection(Output& output, const ClusterChoice& cluster, const Console& console) {
-  const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
-  if (!answer) return;
-  const Json status = Json::parse(*answer);
-  if (!status["cuts"].elements().empty()) return;
-  Words endpoints;
-  for (const Json& node : status["nodes"].elements()) {
-    if (node["state"].text() == "running") endpoints.push_back(node["listen"].text());
-  }
-  const Progress progress(console, [] { return std::string("waiting until the nodes reach each other"); });
-  for (const NodeId node : admin::wait_until_connected(await_fresh_view(endpoints)))
-    output.note("most nodes still cannot reach {}; to see why, run rift doctor{}", to_string(node), cluster.flag());
+Json pair_json(const NodePair& pair) { return Json::array().push(to_string(pair.first)).push(to_string(pair.second)); }
+
+void note_unconnected(Output& output, const std::vector<NodePair>& pairs, const ClusterChoice& cluster) {
+  if (pairs.empty()) return;
+  const std::string others = pairs.size() == 1 ? "" : fmt::format(" (one of {} such pairs)", pairs.size());
+  output.note("after {} s, {} and {} do not reach each other{}; to see why, run rift doctor{}",
+              reconnection_limit.count(), to_string(pairs.front().first), to_string(pairs.front().second), others,
+              cluster.flag());
 }
 
 Output heal_links(const NetOptions& options, const Console& console) {
@@ -120,7 +112,7 @@ Output heal_links(const NetOptions& options, const Console& console) {
   const auto answer =
       ask_supervisor(options.cluster.folder(), {.verb = "heal", .fields = {{"cut", options.cut.value_or("")}}});
   if (!answer) return net_refusal(options, answer.error());
-  const Json value = Json::parse(*answer);
+  Json value = Json::parse(*answer);
   const std::vector<Json> healed = value["healed"].elements();
   if (is_empty_name && !asks_first) {
     tell(
@@ -128,6 +120,8 @@ Output heal_links(const NetOptions& options, const Console& console) {
         "warning\n",
         healed.size());
   }
+  const auto unconnected = healed.empty() ? std::vector<NodePair>() : await_reconnection(options.cluster);
+  if (unconnected && !unconnected->empty()) value.set("unconnected", Json::array_of(*unconnected, pair_json));
   Output output = net_output("rift.net_heal/1", value);
   if (healed.empty()) output.line("no links are cut");
   for (const Json& cut : healed) {
@@ -135,7 +129,11 @@ Output heal_links(const NetOptions& options, const Console& console) {
                 has_blocked_every_link(cut) ? "traffic was blocked on every cut link"
                                             : "some cut links had no traffic to block");
   }
-  if (!healed.empty()) await_reconnection(output, options.cluster, console);
+  if (unconnected) {
+    note_unconnected(output, *unconnected, options.cluster);
+  } else {
+    output.warn("cannot tell whether the nodes reach each other: {}", unconnected.error().detail);
+  }
   if (!console.is_json()) note_remaining_faults(output, options.cluster);
   return output;
 }
@@ -289,7 +287,8 @@ Command net_cut_command() {
 Command net_heal_command() {
   Command command({.name = "net heal",
                    .summary = "Heal one cut or all cuts; to remove a delay, run rift net delay LINK 0ms",
-                   .details = "If no cut is left, waits until the running nodes reach each other again.",
+                   .details = "Then waits up to 10 s until the running members reach each other over the links that\n"
+                              "are not cut. It names those that do not.",
                    .example = "rift net heal cut-1"});
   auto& options = runs_on_links(command, heal_links);
   command.add("cut", options.cut, "Name printed by `rift net cut` (default: all)");

@@ -1,4 +1,4 @@
-// The wait of `rift hints --await` and `rift converge`. Main thread only.
+// The wait of a command for a state of the cluster, with a line of progress. Main thread only.
 #pragma once
 
 #include <chrono>
