@@ -8,7 +8,7 @@ namespace {
 using experiment::Activity;
 
 constexpr double picture_width = 960;
-constexpr double name_width = 190;
+constexpr double lane_name_width = 190;
 constexpr double link_width = 44;
 constexpr double row_pitch = 20;
 constexpr double period_width_min = 0.5;  // narrower ones join the next
@@ -64,8 +64,8 @@ Html lanes_key(const Story& story) {
 
 Html lanes_html(const Story& story) {
   if (story.lanes.empty()) return {};
-  const TimeAxis axis{.left = name_width,
-                      .width = picture_width - name_width - link_width - 24,
+  const TimeAxis axis{.left = lane_name_width,
+                      .width = picture_width - lane_name_width - link_width - 24,
                       .from = story.timeline.start,
                       .to = story.timeline.end};
   const FaultLanes faults = draw_faults(story, axis, picture_width);
