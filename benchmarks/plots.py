@@ -19,10 +19,10 @@ from programs import TOP
 from size import REQUESTS
 
 # System, shape, label, colour, line.
-LINES = [("rift", "pipe", "RiftKV, stream", "#0072b2", "-"), ("rift", "unary", "RiftKV, calls", "#0072b2", "--"),
-         ("etcd", "unary", "etcd, calls", "#d55e00", "--"), ("empty", "unary", "empty gRPC service", "#777777", ":")]
+LINES = [("rift", "pipe", "RiftKV, streamed", "#0072b2", "-"), ("rift", "unary", "RiftKV, unary", "#0072b2", "--"),
+         ("etcd", "unary", "etcd, unary", "#d55e00", "--"), ("empty", "unary", "empty gRPC service", "#777777", ":")]
 AXES = {"keys": "keys (1,024 in flight)", "value_size": "bytes of a value", "partitions": "cp partitions",
-        "clients": "connections (by calls)"}
+        "clients": "connections (unary)"}
 
 
 def plot_throughput(rounds: Rounds) -> None:

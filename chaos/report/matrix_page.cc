@@ -17,14 +17,17 @@ namespace {
 using check::Verdict;
 
 constexpr Literal matrix_style = R"css(
-td{white-space:normal;vertical-align:top}td.id,td.num{white-space:nowrap}
+td{white-space:normal}td,tbody th{vertical-align:top}footer{margin-top:14px}td.id,td.num{white-space:nowrap}
 td:nth-of-type(4){min-width:215px}
 dl{display:grid;grid-template-columns:minmax(0,13em) 1fr;gap:4px 18px;margin:0;font-size:14.5px}dt{font-weight:600}dd{margin:0}
+@media(max-width:820px){thead{display:none}tr,tbody th,td,dl{display:block}tbody th,td{border:0;padding:2px 0}
+tr{padding:8px 0;border-bottom:1px solid var(--line)}tr:last-child{border:0}dd{margin-bottom:8px}}
 )css";
 
 constexpr Literal matrix_legend = R"html(<section class="card"><h2>How to read the table</h2><dl>
 <dt>PASS</dt><dd>Nothing broke, and there is enough evidence to say so.</dd>
 <dt>EXPECTED</dt><dd>An anomaly occurred, such as a stale read, and the keyspace permits it.</dd>
+<dt>3/2, at ONE</dt><dd>The nodes on each side of a partition; how many replicas must respond to a request.</dd>
 <dt>minority, majority</dt><dd>The clients of the nodes that the fault hit or cut off; the clients of the other nodes.</dd>
 <dt>served</dt><dd>The share of their requests during the fault that got a result.</dd>
 <dt>stale reads</dt><dd>Reads that missed an acknowledged write.</dd>
@@ -33,6 +36,7 @@ Those that are missing from a cart at the end are also counted as items.</dd>
 <dt>session violations</dt><dd>Reads that missed the client's own write, or were older than its previous read.</dd>
 <dt>non-linearizable objects</dt><dd>Carts or counters that did not behave as a single copy would.</dd>
 <dt>measured effect</dt><dd>The proof that the fault really happened.</dd>
+<dt>time</dt><dd>How long the row took to run, in real time.</dd>
 </dl></section>
 )html";
 

@@ -28,6 +28,8 @@ TEST_F(CliTest, AMinorityRefusesInCpAndAnswersInApUntilTheHeal) {
   EXPECT_LT(told.at("took_ms"), 4500) << told;
   const json shown = run_json({"net", "show"}, done, "net");
   EXPECT_EQ(shown.at("cuts").size(), 1U);
+  const json other = run_json({"net", "cut", "n2", "/", "n1"}, done, "net_change");
+  EXPECT_NE(run({"net", "heal", other.at("cut")}).err.find("cut-1 remains"), std::string::npos);
   const json healed = run_json({"net", "heal", "cut-1"}, done, "net_change");
   for (const json& link : healed.at("healed")[0].at("proof")) {
     EXPECT_GT(
@@ -169,19 +171,20 @@ TEST_F(CliTest, AWriteAtAnyIsKeptForItsOwnerAndComesHome) {
 TEST_F(CliTest, KillsPausesAndRestartsANode) {
   run_json({"cluster", "kill", "n3"}, done, "cluster_change");
   EXPECT_EQ(run({"put", "--ks", "bank", "while-down", "v", "-c", "majority", "--deadline", "10s"}).exit, done);
+  const std::vector<std::string> put_at_all = {"put", "--ks", "carts", "back", "v", "-c", "all", "--via", "n1"};
+  ASSERT_TRUE(test::eventually([&] { return run(put_at_all).exit == not_done; }));
+  EXPECT_NE(run({"net", "heal"}).err.find("n3 is still stopped"), std::string::npos);
   run_json({"cluster", "restart", "n3"}, done, "cluster_change");
+  EXPECT_EQ(run(put_at_all).exit, done);
   EXPECT_EQ(run({"get", "--ks", "bank", "while-down", "--via", "n3", "-c", "majority", "--deadline", "20s"}).out,
             "v\n");
   run_json({"cluster", "pause", "n3"}, done, "cluster_change");
   EXPECT_EQ(run({"put", "--ks", "bank", "while-paused", "v", "--deadline", "10s"}).exit, done);
+  ASSERT_TRUE(test::eventually([&] { return run(put_at_all).exit == not_done; }));
   run_json({"cluster", "resume", "n3"}, done, "cluster_change");
-  // After a pause of seconds, a node counts for the level `all` again once the others have heard
-  // from it. Until then they refuse such writes.
-  for (const std::string keyspace : {"bank", "carts"}) {
-    EXPECT_TRUE(test::eventually([&] {
-      return run({"put", "--ks", keyspace, "resumed", "v", "-c", "all"}).exit == done;
-    })) << keyspace;
-  }
+  EXPECT_EQ(run(put_at_all).exit, done);
+  // In cp, the leader must also have heard from the node's replica.
+  EXPECT_TRUE(test::eventually([&] { return run({"put", "--ks", "bank", "back", "v", "-c", "all"}).exit == done; }));
   EXPECT_EQ(run({"cluster", "kill", "n9"}).exit, usage);
 }
 

@@ -9,6 +9,7 @@
 #include "cli/command/command.h"
 #include "cli/local/cluster_command.h"
 #include "cli/local/cluster_regions.h"
+#include "cli/local/reconnection.h"
 #include "cli/local/supervise.h"
 #include "cluster/plan.h"
 #include "cluster/process_control.h"
@@ -77,11 +78,21 @@ std::string next_step(const NodeActionOptions& options, const Error& error) {
   return remedy.empty() ? "rift cluster status" + options.cluster.flag() : remedy;
 }
 
+bool brings_back(const std::string& action) { return action == "resume" || action == "restart"; }
+
 Output act_on_node(const NodeActionOptions& options, const Console&) {
   const auto answer =
       ask_supervisor(options.cluster.folder(), {.verb = options.action, .fields = {{"node", options.node}}});
   if (!answer) return cluster_refusal(answer.error(), next_step(options, answer.error()));
-  return Output(node_action_json(options.action, options.node)).line("{}   {}", options.action, options.node);
+  std::vector<NodePair> unconnected;
+  // A node that runs alone, on a new disk, has no cluster map. Then there is nobody to wait for.
+  if (brings_back(options.action)) unconnected = await_reconnection(options.cluster).value_or(unconnected);
+  Json document = node_action_json(options.action, options.node);
+  set_unconnected(document, unconnected);
+  Output output(document);
+  output.line("{}   {}", options.action, options.node);
+  note_unconnected(output, unconnected, options.cluster);
+  return output;
 }
 
 Output bootstrap_cluster(const BootstrapOptions& options, const Console&) {
@@ -131,8 +142,11 @@ Commands cluster_node_commands() {
   for (const auto& [action, summary] : actions) {
     const std::string name = "cluster " + action;
     About about{.name = name, .position = 60, .summary = summary, .example = "rift " + name + " n2"};
-    if (action == "resume" || action == "restart")
-      about.details = "Returns once the process runs. To wait for its replicas: rift members caught-up n2 --wait";
+    if (brings_back(action)) {
+      about.details =
+          "Then waits up to 10 s until the running members reach each other.\n"
+          "To wait until the node's replicas have caught up: rift members caught-up n2 --wait";
+    }
     Command command(std::move(about));
     auto& options = command.runs(act_on_node);
     options.action = action;

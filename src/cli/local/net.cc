@@ -92,14 +92,21 @@ void note_remaining_faults(Output& output, const ClusterChoice& cluster) {
   }
 }
 
-Json pair_json(const NodePair& pair) { return Json::array().push(to_string(pair.first)).push(to_string(pair.second)); }
-
-void note_unconnected(Output& output, const std::vector<NodePair>& pairs, const ClusterChoice& cluster) {
-  if (pairs.empty()) return;
-  const std::string others = pairs.size() == 1 ? "" : fmt::format(" (one of {} such pairs)", pairs.size());
-  output.note("after {} s, {} and {} do not reach each other{}; to see why, run rift doctor{}",
-              reconnection_limit.count(), to_string(pairs.front().first), to_string(pairs.front().second), others,
-              cluster.flag());
+// Names what else keeps the nodes apart: other cuts, and nodes that do not run.
+void note_remaining_outages(Output& output, const ClusterChoice& cluster) {
+  const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
+  if (!answer) return;
+  const Json status = Json::parse(*answer);
+  for (const Json& cut : status["cuts"].elements()) {
+    output.note("{0} remains: {1}; heal it with: rift net heal {0}{2}", cut["cut"].text(), cut["groups"].text(),
+                cluster.flag());
+  }
+  for (const Json& node : status["nodes"].elements()) {
+    const std::string state = node["state"].text();
+    if (state != "paused" && state != "stopped") continue;
+    output.note("{0} is still {1}; to bring it back: rift cluster {2} {0}{3}", node["node"].text(), state,
+                state == "paused" ? "resume" : "restart", cluster.flag());
+  }
 }
 
 Output heal_links(const NetOptions& options, const Console& console) {
@@ -121,20 +128,22 @@ Output heal_links(const NetOptions& options, const Console& console) {
         healed.size());
   }
   const auto unconnected = healed.empty() ? std::vector<NodePair>() : await_reconnection(options.cluster);
-  if (unconnected && !unconnected->empty()) value.set("unconnected", Json::array_of(*unconnected, pair_json));
+  if (unconnected) set_unconnected(value, *unconnected);
   Output output = net_output("rift.net_heal/1", value);
   if (healed.empty()) output.line("no links are cut");
   for (const Json& cut : healed) {
     output.line("{} healed   {}   {}", cut["cut"].text(), cut["groups"].text(),
-                has_blocked_every_link(cut) ? "traffic was blocked on every cut link"
-                                            : "some cut links had no traffic to block");
+                has_blocked_every_link(cut) ? "the cut had blocked traffic on every link"
+                                            : "some of its links had no traffic to block");
   }
   if (unconnected) {
     note_unconnected(output, *unconnected, options.cluster);
   } else {
     output.warn("cannot tell whether the nodes reach each other: {}", unconnected.error().detail);
   }
-  if (!console.is_json()) note_remaining_faults(output, options.cluster);
+  if (console.is_json()) return output;
+  note_remaining_faults(output, options.cluster);
+  note_remaining_outages(output, options.cluster);
   return output;
 }
 

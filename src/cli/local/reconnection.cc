@@ -79,4 +79,19 @@ Result<std::vector<NodePair>> await_reconnection(const ClusterChoice& cluster) {
       deadline, ask, [](const Pairs& pairs) { return pairs.empty(); }, progress);
 }
 
+void set_unconnected(Json& document, const std::vector<NodePair>& pairs) {
+  const auto to_json = [](const NodePair& pair) {
+    return Json::array().push(to_string(pair.first)).push(to_string(pair.second));
+  };
+  if (!pairs.empty()) document.set("unconnected", Json::array_of(pairs, to_json));
+}
+
+void note_unconnected(Output& output, const std::vector<NodePair>& pairs, const ClusterChoice& cluster) {
+  if (pairs.empty()) return;
+  const std::string others = pairs.size() == 1 ? "" : fmt::format(" (one of {} such pairs)", pairs.size());
+  output.note("after {} s, {} and {} do not reach each other{}; look for a long delay or a loss in: rift net show{}",
+              reconnection_limit.count(), to_string(pairs.front().first), to_string(pairs.front().second), others,
+              cluster.flag());
+}
+
 }  // namespace rift::cli

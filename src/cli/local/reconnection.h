@@ -1,5 +1,6 @@
-// The nodes notice a heal only when their pings are answered again. Until then, they refuse what
-// needs the other side. So `rift net heal` waits for them. Main thread only.
+// A node notices that a peer is back only when its pings are answered again. Until then, it refuses
+// what needs that peer. So `rift net heal`, `rift cluster restart` and `resume` wait for the nodes.
+// Main thread only.
 #pragma once
 
 #include <chrono>
@@ -7,6 +8,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "cli/command/output.h"
 #include "cli/common/cluster_choice.h"
 
 namespace rift::cli {
@@ -21,5 +23,9 @@ struct NodePair {
 // Waits until all running members of a local cluster reach each other, unless a cut separates
 // them. Returns the pairs that still do not after `reconnection_limit`.
 Result<std::vector<NodePair>> await_reconnection(const ClusterChoice& cluster);
+
+// These do nothing if there are no pairs.
+void set_unconnected(Json& document, const std::vector<NodePair>& pairs);
+void note_unconnected(Output& output, const std::vector<NodePair>& pairs, const ClusterChoice& cluster);
 
 }  // namespace rift::cli
