@@ -78,7 +78,8 @@ def test_levels_have_the_names_of_cassandra_too(cluster: Cluster, rift: Shell, n
 def test_a_page_with_keys_of_earlier_answers_claims_only_the_bound(cluster: Cluster, rift: Shell) -> None:
     cluster.create_keyspace("wide", partitions=2)
     rift("mput --ks wide --deadline 60s " + " ".join(f"{{tag}}{number}=v" for number in range(1001)))
-    rift("converge wide")  # a replica within the bound may still lack keys, and would need only one page
+    # A replica within the bound may still lack keys. It would then need only one page.
+    rift("converge wide")
     last = json.loads(rift("scan --ks wide --limit 0 --max-staleness 1h -o json --deadline 60s").splitlines()[-1])
     assert last["receipt"]["staleness_bound_ms"] == HOUR * 1000
 
