@@ -18,7 +18,7 @@ set(options_of_cli_faults SECONDS 35)
 set(options_of_expiry ALONE)
 set(options_of_far ALONE LONG)
 set(options_of_folders SECONDS 40)
-set(options_of_large_cluster ALONE)  # its 32 nodes would starve the other tests
+set(options_of_large_cluster ALONE)  # its nodes would starve the other tests
 set(options_of_lock_terminal SECONDS 40)
 set(options_of_members SECONDS 45)
 set(options_of_rebalance SECONDS 35)
@@ -33,6 +33,8 @@ set(timed_in_redis_experiment "RedisExperiment.ASplitGives*")
 set(timed_in_story "Story.ASplitOfFive*")
 # These have a second entry, NAME.long.
 set(long_in_chaos "Chaos.ASplitIsJudgedInBothModes*:Chaos.TheSimulatedClusterServes*:Chaos.OrdinaryExperiments*:Chaos.TheSameFile*")
+set(long_in_large_cluster "LargeCluster.ThirtyTwoNodes*")
+set(options_of_large_cluster_long ALONE)
 set(long_in_story "Story.ARunWithTooLittleEvidence*")
 set(options_of_story_long ALONE)
 set(options_of_redis_experiment_timed LONG)
