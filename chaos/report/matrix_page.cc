@@ -21,15 +21,22 @@ td{white-space:normal}td,tbody th{vertical-align:top}footer{margin-top:14px}td.i
 td:nth-of-type(4){min-width:215px}
 dl{display:grid;grid-template-columns:minmax(0,13em) 1fr;gap:4px 18px;margin:0;font-size:14.5px}dt{font-weight:600}dd{margin:0}
 @media(max-width:820px){thead{display:none}tr,tbody th,td,dl{display:block}tbody th,td{border:0;padding:2px 0}
-tr{padding:8px 0;border-bottom:1px solid var(--line)}tr:last-child{border:0}dd{margin-bottom:8px}}
+tr{padding:8px 0;border-bottom:1px solid var(--line)}tr:last-child{border:0}dd{margin-bottom:8px}
+td.num{text-align:left}td.num:before{content:"ran for "}}
 )css";
 
 constexpr Literal matrix_legend = R"html(<section class="card"><h2>How to read the table</h2><dl>
 <dt>PASS</dt><dd>Nothing broke, and there is enough evidence to say so.</dd>
 <dt>EXPECTED</dt><dd>An anomaly occurred, such as a stale read, and the keyspace permits it.</dd>
+<dt>FAIL</dt><dd>A guarantee, or an expectation of the experiment, was violated.</dd>
+<dt>NOT SHOWN</dt><dd>The experiment requires an anomaly, and it did not occur.</dd>
+<dt>INCONCLUSIVE</dt><dd>There is too little evidence, or the machine was overloaded.</dd>
+<dt>SKIPPED, ERROR</dt><dd>The row cannot run here; the run aborted.</dd>
 <dt>3/2, at ONE</dt><dd>The nodes on each side of a partition; how many replicas must respond to a request.</dd>
 <dt>minority, majority</dt><dd>The clients of the nodes that the fault hit or cut off; the clients of the other nodes.</dd>
-<dt>served</dt><dd>The share of their requests during the fault that got a result.</dd>
+<dt>served</dt><dd>The share of their requests during the fault that got a result. It leaves out 2.5 s after each
+change, for an election. With several faults, it covers the time from the first to the last, so a node that
+was killed can also have served.</dd>
 <dt>stale reads</dt><dd>Reads that missed an acknowledged write.</dd>
 <dt>lost writes</dt><dd>Acknowledged writes that were overwritten by a write that had not seen them.
 Those that are missing from a cart at the end are also counted as items.</dd>
