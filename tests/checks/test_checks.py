@@ -185,3 +185,10 @@ def test_nightly_tests_nothing_after_a_failed_build_or_an_unknown_name(nightly: 
     assert run_nightly(nightly, "asan tsna") == (1, [])
     nightly.write("build/broken", "")
     assert run_nightly(nightly, "asan") == (1, [])
+
+
+def test_the_slot_has_every_test_of_the_lab_once() -> None:
+    in_slot = " ".join(re.findall(r"scripts/test_lab --only (.*)", (TOP / ".ci/parts").read_text())).split()
+    by_default = " ".join(re.findall(r"set -- --only (.*)", (TOP / "scripts/test_lab").read_text())).split()
+    files = {file.name.removesuffix(".test.js") for file in (TOP / "tests/lab").glob("*.test.js")}
+    assert sorted(in_slot) == sorted(by_default) == sorted(files - {"wasm"})  # --site runs that one
