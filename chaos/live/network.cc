@@ -112,7 +112,13 @@ Result<std::vector<HealedCut>> Network::heal(const std::string& name) {
     ended.swap(cuts_);
   } else {
     auto node = cuts_.extract(name);
-    if (node.empty()) return rift::fail(Code::invalid, fmt::format("there is no cut '{}'", name));
+    if (node.empty()) {
+      std::string known;
+      for (const auto& [other, active] : cuts_) known += (known.empty() ? "" : ", ") + other;
+      return rift::fail(Code::invalid,
+                        fmt::format("there is no cut '{}'; {}", name,
+                                    known.empty() ? "no links are cut" : "the active cuts are: " + known));
+    }
     ended.insert(std::move(node));
   }
   TRY(reshape());

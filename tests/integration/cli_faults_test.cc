@@ -1,4 +1,8 @@
 // The commands of `rift` while links are cut and nodes fail.
+#include <gmock/gmock.h>
+
+#include <csignal>
+
 #include "tests/integration/cli_cluster.h"
 
 namespace rift::cli_test {
@@ -7,6 +11,7 @@ namespace {
 using nlohmann::json;
 using test::Finished;
 using test::schema_error;
+using testing::HasSubstr;
 
 TEST_F(CliTest, AMinorityRefusesInCpAndAnswersInApUntilTheHeal) {
   const json cut = run_json({"net", "cut", "n1", "/", "rest"}, done, "net_change");
@@ -28,6 +33,9 @@ TEST_F(CliTest, AMinorityRefusesInCpAndAnswersInApUntilTheHeal) {
   EXPECT_LT(told.at("took_ms"), 4500) << told;
   const json shown = run_json({"net", "show"}, done, "net");
   EXPECT_EQ(shown.at("cuts").size(), 1U);
+  const Finished mistyped = run({"net", "heal", "cut-99"});
+  EXPECT_EQ(mistyped.exit, not_done);
+  EXPECT_THAT(mistyped.err, HasSubstr("there is no cut 'cut-99'; the active cuts are: cut-1"));
   const json other = run_json({"net", "cut", "n2", "/", "n1"}, done, "net_change");
   EXPECT_NE(run({"net", "heal", other.at("cut")}).err.find("cut-1 remains"), std::string::npos);
   const json healed = run_json({"net", "heal", "cut-1"}, done, "net_change");
@@ -41,7 +49,6 @@ TEST_F(CliTest, AMinorityRefusesInCpAndAnswersInApUntilTheHeal) {
   run_json({"net", "delay", "n1>rest", "0s"}, done, "net_change");
   EXPECT_EQ(run({"net", "heal"}).err, "");
   EXPECT_EQ(run({"net", "cut", "n1", "/", "n9"}).exit, not_done);
-  EXPECT_EQ(run({"net", "heal", "cut-99"}).exit, not_done);
   EXPECT_EQ(run({"net", "delay", "n1", "20ms"}).exit, usage);
 }
 
@@ -68,6 +75,20 @@ TEST_F(CliTest, AHealNamesTheNodesThatItDidNotReconnect) {
   const json healed = run_json({"net", "heal", cut.at("cut")}, done, "net_change");
   EXPECT_EQ(healed.value("unconnected", json()), json::parse(R"([["n1", "n3"]])"));
   ASSERT_EQ(run({"net", "delay", "n3>n1", "0ms"}).exit, done);
+}
+
+// The supervisor has not sent the signal, so it takes n3 for a running node.
+TEST_F(CliTest, AResumeNamesARunningNodeThatDoesNotAnswer) {
+  const pid_t n3 = json::parse(run({"cluster", "status", "-o", "json"}).out).at("nodes").at(2).at("pid");
+  ASSERT_EQ(run({"cluster", "pause", "n2"}).exit, done);
+  ASSERT_EQ(run({"net", "cut", "n1", "/", "n2"}).exit, done);
+  EXPECT_THAT(run({"net", "heal"}).err, HasSubstr("n2 is still paused; to bring it back: rift cluster resume n2"));
+  ASSERT_EQ(::kill(n3, SIGSTOP), 0);
+  const Finished resumed = run({"cluster", "resume", "n2"});
+  ASSERT_EQ(::kill(n3, SIGCONT), 0);
+  EXPECT_EQ(resumed.exit, done);
+  EXPECT_THAT(resumed.err, HasSubstr("after 10 s, n3 is running but does not answer"));
+  EXPECT_FALSE(run_json({"cluster", "restart", "n3"}, done, "cluster_change").contains("unconnected"));
 }
 
 TEST_F(CliTest, AReadOfAReplicaThatIsCutOffSaysThatItMayBeStale) {

@@ -84,9 +84,8 @@ Output act_on_node(const NodeActionOptions& options, const Console&) {
   const auto answer =
       ask_supervisor(options.cluster.folder(), {.verb = options.action, .fields = {{"node", options.node}}});
   if (!answer) return cluster_refusal(answer.error(), next_step(options, answer.error()));
-  std::vector<NodePair> unconnected;
-  // A node that runs alone, on a new disk, has no cluster map. Then there is nobody to wait for.
-  if (brings_back(options.action)) unconnected = await_reconnection(options.cluster).value_or(unconnected);
+  const Unconnected unconnected =
+      brings_back(options.action) ? await_reconnection(options.cluster) : std::vector<NodePair>();
   Json document = node_action_json(options.action, options.node);
   set_unconnected(document, unconnected);
   Output output(document);
@@ -144,8 +143,7 @@ Commands cluster_node_commands() {
     About about{.name = name, .position = 60, .summary = summary, .example = "rift " + name + " n2"};
     if (brings_back(action)) {
       about.details =
-          "Then waits up to 10 s until the running members reach each other.\n"
-          "To wait until the node's replicas have caught up: rift members caught-up n2 --wait";
+          reconnection_help() + "\nTo wait until the node's replicas have caught up: rift members caught-up n2 --wait";
     }
     Command command(std::move(about));
     auto& options = command.runs(act_on_node);

@@ -102,10 +102,9 @@ void note_remaining_outages(Output& output, const ClusterChoice& cluster) {
                 cluster.flag());
   }
   for (const Json& node : status["nodes"].elements()) {
-    const std::string state = node["state"].text();
-    if (state != "paused" && state != "stopped") continue;
-    output.note("{0} is still {1}; to bring it back: rift cluster {2} {0}{3}", node["node"].text(), state,
-                state == "paused" ? "resume" : "restart", cluster.flag());
+    const std::string remedy = restart_command_in(node, cluster);
+    if (!remedy.empty())
+      output.note("{} is still {}; to bring it back: {}", node["node"].text(), node["state"].text(), remedy);
   }
 }
 
@@ -127,8 +126,8 @@ Output heal_links(const NetOptions& options, const Console& console) {
         "warning\n",
         healed.size());
   }
-  const auto unconnected = healed.empty() ? std::vector<NodePair>() : await_reconnection(options.cluster);
-  if (unconnected) set_unconnected(value, *unconnected);
+  const Unconnected unconnected = healed.empty() ? std::vector<NodePair>() : await_reconnection(options.cluster);
+  set_unconnected(value, unconnected);
   Output output = net_output("rift.net_heal/1", value);
   if (healed.empty()) output.line("no links are cut");
   for (const Json& cut : healed) {
@@ -136,11 +135,7 @@ Output heal_links(const NetOptions& options, const Console& console) {
                 has_blocked_every_link(cut) ? "the cut had blocked traffic on every link"
                                             : "some of its links had no traffic to block");
   }
-  if (unconnected) {
-    note_unconnected(output, *unconnected, options.cluster);
-  } else {
-    output.warn("cannot tell whether the nodes reach each other: {}", unconnected.error().detail);
-  }
+  note_unconnected(output, unconnected, options.cluster);
   if (console.is_json()) return output;
   note_remaining_faults(output, options.cluster);
   note_remaining_outages(output, options.cluster);
@@ -296,8 +291,7 @@ Command net_cut_command() {
 Command net_heal_command() {
   Command command({.name = "net heal",
                    .summary = "Heal one cut or all cuts; to remove a delay, run rift net delay LINK 0ms",
-                   .details = "Then waits up to 10 s until the running members reach each other over the links that\n"
-                              "are not cut. It names those that do not.",
+                   .details = reconnection_help(),
                    .example = "rift net heal cut-1"});
   auto& options = runs_on_links(command, heal_links);
   command.add("cut", options.cut, "Name printed by `rift net cut` (default: all)");

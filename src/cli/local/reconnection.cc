@@ -1,7 +1,7 @@
 #include "cli/local/reconnection.h"
 
+#include <chrono>
 #include <set>
-#include <string>
 #include <utility>
 
 #include <fmt/core.h>
@@ -15,15 +15,25 @@
 namespace rift::cli {
 namespace {
 
+// No survey begins after this time, but one that has begun runs to its end.
+constexpr auto reconnection_limit = std::chrono::seconds(10);
+
 using CutLinks = std::set<std::pair<std::string, std::string>>;
 
-Result<std::vector<std::string>> running_endpoints(const ClusterChoice& cluster) {
-  const Json status = Json::parse(TRY(ask_supervisor(cluster.folder(), {.verb = "status"})));
+struct RunningNodes {
+  std::set<std::string> names;
   std::vector<std::string> endpoints;
+};
+
+Result<RunningNodes> running_nodes(const ClusterChoice& cluster) {
+  const Json status = Json::parse(TRY(ask_supervisor(cluster.folder(), {.verb = "status"})));
+  RunningNodes running;
   for (const Json& node : status["nodes"].elements()) {
-    if (node["state"].text() == "running") endpoints.push_back(node["listen"].text());
+    if (node["state"].text() != "running") continue;
+    running.names.insert(node["node"].text());
+    running.endpoints.push_back(node["listen"].text());
   }
-  return endpoints;
+  return running;
 }
 
 // Has both directions of each link, because a ping needs both.
@@ -38,24 +48,31 @@ Result<CutLinks> links_still_cut(const ClusterChoice& cluster) {
   return links;
 }
 
-// The others refuse a node that was given up as lost, or that runs on another disk.
-std::vector<NodeId> running_members(const admin::Survey& survey) {
+// The others refuse a node that was given up as lost, or that runs on another disk. A silent node
+// counts if its process runs: it may only be slow.
+std::vector<NodeId> running_members(const admin::Survey& survey, const RunningNodes& running) {
   std::vector<NodeId> nodes;
   for (const auto& [node, member] : survey.catalog.members) {
+    if (member.state == topology::MemberState::lost) continue;
     const NodeStatus* status = survey.status(node);
-    if (status == nullptr || member.state == topology::MemberState::lost) continue;
-    if (status->identity.disk == member.disk) nodes.push_back(node);
+    if (status == nullptr ? running.names.contains(to_string(node)) : status->identity.disk == member.disk)
+      nodes.push_back(node);
   }
   return nodes;
 }
 
-std::vector<NodePair> unconnected_pairs(const admin::Survey& survey, const CutLinks& cut) {
-  const std::vector<NodeId> nodes = running_members(survey);
+NodeId silent_one_of(const admin::Survey& survey, NodeId first, NodeId second) {
+  if (survey.status(first) == nullptr) return first;
+  return survey.status(second) == nullptr ? second : NodeId();
+}
+
+std::vector<NodePair> unconnected_pairs(const admin::Survey& survey, const RunningNodes& running, const CutLinks& cut) {
+  const std::vector<NodeId> nodes = running_members(survey, running);
   std::vector<NodePair> pairs;
   for (const NodeId first : nodes) {
     for (const NodeId second : nodes) {
       if (first >= second || cut.contains({to_string(first), to_string(second)})) continue;
-      if (!survey.are_connected(first, second)) pairs.push_back({first, second});
+      if (!survey.are_connected(first, second)) pairs.push_back({first, second, silent_one_of(survey, first, second)});
     }
   }
   return pairs;
@@ -63,35 +80,51 @@ std::vector<NodePair> unconnected_pairs(const admin::Survey& survey, const CutLi
 
 }  // namespace
 
-Result<std::vector<NodePair>> await_reconnection(const ClusterChoice& cluster) {
+Unconnected await_reconnection(const ClusterChoice& cluster) {
   using Pairs = std::vector<NodePair>;
   const auto deadline = std::chrono::steady_clock::now() + reconnection_limit;
   const CutLinks cut = TRY(links_still_cut(cluster));
-  const std::vector<std::string> endpoints = TRY(running_endpoints(cluster));
-  if (endpoints.empty()) return Pairs();
-  const admin::Members members(await_fresh_view(endpoints));
-  const auto ask = [&]() -> Result<Pairs> { return unconnected_pairs(TRY(members.survey()), cut); };
+  const RunningNodes running = TRY(running_nodes(cluster));
+  if (running.names.empty()) return Pairs();
+  const admin::Members members(await_fresh_view(running.endpoints));
+  const auto ask = [&]() -> Unconnected { return unconnected_pairs(TRY(members.survey()), running, cut); };
   const auto progress = [](const Pairs& pairs) {
     return fmt::format("waiting until {} and {} reach each other", to_string(pairs.front().first),
                        to_string(pairs.front().second));
   };
-  return await_until(
-      deadline, ask, [](const Pairs& pairs) { return pairs.empty(); }, progress);
+  Unconnected pairs = await_until(
+      deadline, ask, [](const Pairs& found) { return found.empty(); }, progress);
+  // Nodes on new disks have no cluster map. If only those run, there is no member to wait for.
+  if (!pairs && pairs.error().code == Code::not_ready) return Pairs();
+  return pairs;
 }
 
-void set_unconnected(Json& document, const std::vector<NodePair>& pairs) {
+std::string reconnection_help() {
+  return fmt::format(
+      "Then waits until the running members reach each other over the links that are\n"
+      "not cut. After about {} s, it gives up and names those that do not.",
+      reconnection_limit.count());
+}
+
+void set_unconnected(Json& document, const Unconnected& pairs) {
   const auto to_json = [](const NodePair& pair) {
     return Json::array().push(to_string(pair.first)).push(to_string(pair.second));
   };
-  if (!pairs.empty()) document.set("unconnected", Json::array_of(pairs, to_json));
+  if (pairs && !pairs->empty()) document.set("unconnected", Json::array_of(*pairs, to_json));
 }
 
-void note_unconnected(Output& output, const std::vector<NodePair>& pairs, const ClusterChoice& cluster) {
-  if (pairs.empty()) return;
-  const std::string others = pairs.size() == 1 ? "" : fmt::format(" (one of {} such pairs)", pairs.size());
+void note_unconnected(Output& output, const Unconnected& pairs, const ClusterChoice& cluster) {
+  if (!pairs) output.warn("cannot tell whether the nodes reach each other: {}", pairs.error().detail);
+  if (!pairs || pairs->empty()) return;
+  const NodePair& pair = pairs->front();
+  if (pair.silent != NodeId()) {
+    output.note("after {} s, {} is running but does not answer; to find out why: rift doctor{}",
+                reconnection_limit.count(), to_string(pair.silent), cluster.flag());
+    return;
+  }
+  const std::string others = pairs->size() == 1 ? "" : fmt::format(" (one of {} such pairs)", pairs->size());
   output.note("after {} s, {} and {} do not reach each other{}; look for a long delay or a loss in: rift net show{}",
-              reconnection_limit.count(), to_string(pairs.front().first), to_string(pairs.front().second), others,
-              cluster.flag());
+              reconnection_limit.count(), to_string(pair.first), to_string(pair.second), others, cluster.flag());
 }
 
 }  // namespace rift::cli

@@ -3,7 +3,7 @@
 // Main thread only.
 #pragma once
 
-#include <chrono>
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
@@ -13,19 +13,22 @@
 
 namespace rift::cli {
 
-inline constexpr auto reconnection_limit = std::chrono::seconds(10);
-
 struct NodePair {
   NodeId first;
   NodeId second;
+  NodeId silent;  // the one that runs but does not report its status; 0: both report
 };
 
-// Waits until all running members of a local cluster reach each other, unless a cut separates
-// them. Returns the pairs that still do not after `reconnection_limit`.
-Result<std::vector<NodePair>> await_reconnection(const ClusterChoice& cluster);
+// The pairs that do not reach each other, or why we cannot tell.
+using Unconnected = Result<std::vector<NodePair>>;
 
-// These do nothing if there are no pairs.
-void set_unconnected(Json& document, const std::vector<NodePair>& pairs);
-void note_unconnected(Output& output, const std::vector<NodePair>& pairs, const ClusterChoice& cluster);
+// Waits until all running members of a local cluster reach each other, unless a cut separates
+// them. Gives up after the time that reconnection_help() names.
+Unconnected await_reconnection(const ClusterChoice& cluster);
+std::string reconnection_help();
+
+// These do nothing if all nodes have reconnected.
+void set_unconnected(Json& document, const Unconnected& pairs);
+void note_unconnected(Output& output, const Unconnected& pairs, const ClusterChoice& cluster);
 
 }  // namespace rift::cli

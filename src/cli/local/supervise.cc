@@ -9,7 +9,8 @@
 #include <chrono>
 #include <cstdio>
 
-#include "cli/command/json.h"
+#include <fmt/core.h>
+
 #include "cli/common/target.h"
 #include "cli/local/cluster_folders.h"
 #include "cluster/control.h"
@@ -59,14 +60,18 @@ Result<std::string> ask_supervisor(const std::string& dir, const SupervisorReque
   return rift::fail(code_named(value["code"].text()), value["why"].text());
 }
 
+std::string restart_command_in(const Json& report, const ClusterChoice& cluster) {
+  const std::string state = report["state"].text();
+  if (state != "paused" && state != "stopped") return {};
+  return fmt::format("rift cluster {} {}{}", state == "paused" ? "resume" : "restart", report["node"].text(),
+                     cluster.flag());
+}
+
 std::string restart_command_for(const ClusterChoice& cluster, const std::string& node) {
   const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
   if (!answer) return {};
   for (const Json& report : Json::parse(*answer)["nodes"].elements()) {
-    if (report["node"].text() != node) continue;
-    const std::string state = report["state"].text();
-    if (state == "paused") return "rift cluster resume " + node + cluster.flag();
-    if (state == "stopped") return "rift cluster restart " + node + cluster.flag();
+    if (report["node"].text() == node) return restart_command_in(report, cluster);
   }
   return {};
 }

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "cli/command/json.h"
 #include "cli/common/cluster_choice.h"
 
 namespace rift::cli {
@@ -30,6 +31,8 @@ Result<std::string> ask_supervisor(const std::string& dir, const SupervisorReque
 // The command that makes this node of a local cluster run again. Empty if the node runs or its
 // state is unknown.
 std::string restart_command_for(const ClusterChoice& cluster, const std::string& node);
+// The same for one of the "nodes" in the supervisor's status.
+std::string restart_command_in(const Json& report, const ClusterChoice& cluster);
 
 // What to try if no node or no supervisor of a cluster answers. Empty if the error itself says it.
 std::string unreachable_hint(const ClusterChoice& cluster, const Error& error);
