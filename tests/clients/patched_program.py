@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import os
 import threading
 import time
 from typing import Any, Callable, Iterator
@@ -81,6 +82,8 @@ async def use_with_asyncio(cluster: Cluster) -> None:
 def main(patched: Callable[[], contextlib.AbstractContextManager[Any]] = contextlib.nullcontext) -> None:
     """A client from before `patched` goes on inside it, and after it."""
     began = now()
+    forks = []
+    os.register_at_fork(before=lambda: forks.append(now()))
     with local_cluster(nodes=1) as cluster:
         bank = cluster.create_keyspace("bank")
         with patched():
@@ -91,3 +94,4 @@ def main(patched: Callable[[], contextlib.AbstractContextManager[Any]] = context
             bank.get(key)
         cluster.assert_linearizable()
         assert all(began < json.loads(line)["time"] / 1e9 < now() for line in cluster.history.read_text().splitlines())
+    assert not forks, "gRPC may not survive a fork"

@@ -17,6 +17,7 @@ from riftkv._blocking import Client, Keyspace, connect
 from riftkv._clock import monotonic, monotonic_ns
 from riftkv._values import Level
 from riftkv.testing._explain import UNRECORDED, explain
+from riftkv.testing._process import run
 
 PATIENCE = 60.0  # for what must happen, on a busy machine
 POLL_PERIOD = 0.1
@@ -257,8 +258,7 @@ class Cluster:
 
     def _run(self, *arguments: str, stdin: bytes = b"") -> subprocess.CompletedProcess[bytes]:
         variables = {**os.environ, **self.environment, "XDG_STATE_HOME": str(self._home), "RIFT_CLUSTER": "default"}
-        # With close_fds, Python 3.9 would fork, which gRPC may not survive.
-        return subprocess.run([self._program, *arguments], input=stdin, capture_output=True, env=variables, close_fds=False)
+        return run([self._program, *arguments], variables, stdin)
 
     def _check(self, history: list[bytes]) -> dict[str, Any]:
         """Returns the checker's report."""

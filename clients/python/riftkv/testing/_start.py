@@ -6,13 +6,14 @@ import importlib.metadata
 import json
 import os
 import shutil
-import subprocess
+import signal
 import sys
 import tempfile
 from pathlib import Path
 from typing import Iterator, Mapping
 
 from riftkv.testing._cluster import Cluster, ClusterError
+from riftkv.testing._process import spawn, stop
 
 # These variables describe another cluster than that of the test.
 HIDDEN = ("RIFT_CLUSTER", "RIFT_ENDPOINTS", "RIFT_HISTORY", "RIFT_HISTORY_NODE", "RIFT_TLS", "RIFT_TOKEN", "RIFT_TOKEN_FILE",
@@ -80,17 +81,17 @@ def _running(program: str, flags: list[str]) -> Iterator[Path]:
     """Yields the XDG_STATE_HOME of a cluster that is ready."""
     command = [sys.executable, "-I", "-S", str(Path(__file__).with_name("_watchdog.py")), str(os.getpid()),
                program, "cluster", "up", "--foreground", "--faults", "-o", "json", *flags]
-    # With close_fds or start_new_session, Python 3.9 would fork, which gRPC may not survive.
-    with tempfile.TemporaryFile("w+") as errors, subprocess.Popen(
-            command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors, text=True, close_fds=False) as watchdog:
-        try:
-            assert watchdog.stdout is not None
-            home, line = watchdog.stdout.readline(), watchdog.stdout.readline()
-            report = json.loads(line) if line.startswith("{") else {}
-            if report.get("event") != "ready":
-                errors.seek(0)
-                raise ClusterError(f"{program} did not start a cluster: {report.get('why', line)}\n{errors.read()}".strip())
-            yield Path(json.loads(home))
-        finally:
-            watchdog.terminate()
-            watchdog.wait()
+    with open(os.devnull) as nothing, tempfile.TemporaryFile("w+") as errors:
+        reading, writing = os.pipe()
+        with open(reading) as output:
+            with open(writing, "w"):  # only the watchdog keeps this end, so its exit ends the output
+                watchdog = spawn(command, os.environ, (nothing.fileno(), writing, errors.fileno()))
+            try:
+                home, line = output.readline(), output.readline()
+                report = json.loads(line) if line.startswith("{") else {}
+                if report.get("event") != "ready":
+                    errors.seek(0)
+                    raise ClusterError(f"{program} did not start a cluster: {report.get('why', line)}\n{errors.read()}".strip())
+                yield Path(json.loads(home))
+            finally:
+                stop(watchdog, signal.SIGTERM)
