@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 
 import pytest
@@ -41,7 +42,7 @@ def test_workers_have_their_own_clusters() -> None:
     pytest.importorskip("xdist")
     with new_project() as project:
         output = project.run(SIZES, "-n", "3")
-        assert "1 failed, 4 passed in" in output, output
+        assert re.search(r"1 failed, 4 passed(, \d+ warnings)? in", output), output  # Debian 13's protobuf warns
         assert not project.leftovers()
 
 
