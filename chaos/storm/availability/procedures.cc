@@ -23,6 +23,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration command_limit = 4s;  // without progress
+constexpr Duration command_time_max = 5min;
 constexpr Duration rest_limit = 60s;
 constexpr int contending_clients = 24;
 constexpr std::uint64_t ledger_accounts = 10;
@@ -38,6 +39,9 @@ Result<void> without_value(const Result<topology::Catalog>& result) {
 
 // The operator knows which nodes are sound, and names those with the newest map first.
 admin::Members Procedures::members() {
+  calls_->begin_command(command_time_max, [this] {
+    run_.result.failures.emplace_back("a command neither ended nor gave up within five minutes");
+  });
   const admin::Members first({sim::SimNetwork::address_of(situation_.running_members().front())}, command_limit,
                              calls_);
   std::vector<std::string> endpoints;

@@ -1,6 +1,13 @@
 #include "chaos/storm/availability/sim_calls.h"
 
+#include <utility>
+
 namespace rift::chaos::storm {
+
+void SimCalls::begin_command(Duration limit, std::function<void()> on_overrun) {
+  command_end_ = now() + limit;
+  on_overrun_ = std::move(on_overrun);
+}
 
 Result<sim::SimNode*> SimCalls::running_at(const std::string& address) {
   for (const auto& [id, node] : cluster_.nodes()) {
@@ -30,6 +37,10 @@ std::vector<Result<StatusReply>> SimCalls::statuses(const std::vector<std::strin
 }
 
 Result<topology::Catalog> SimCalls::catalog(const std::string& address, Wait) {
+  if (now() > command_end_) {
+    if (on_overrun_) std::exchange(on_overrun_, nullptr)();
+    return fail(Code::timeout, "the command has run for too long");
+  }
   return call<topology::Catalog>(address, &Admin::catalog);
 }
 

@@ -11,6 +11,10 @@ class SimCalls final : public admin::Calls {
  public:
   explicit SimCalls(sim::Cluster& cluster) : cluster_(cluster) {}
 
+  // Ends a command that would wait for ever. After `limit`, catalog() fails until the next command
+  // begins. Its first failure calls `on_overrun`.
+  void begin_command(Duration limit, std::function<void()> on_overrun);
+
   Time now() override { return cluster_.world().now(); }
   void wait(Duration time) override { cluster_.world().run_for(time); }
   Result<IdentityReply> identity(const std::string& address) override;
@@ -38,6 +42,8 @@ class SimCalls final : public admin::Calls {
   Result<sim::SimNode*> running_at(const std::string& address);
 
   sim::Cluster& cluster_;
+  Time command_end_ = Time::max();
+  std::function<void()> on_overrun_;  // empty once it has been called
 };
 
 }  // namespace rift::chaos::storm

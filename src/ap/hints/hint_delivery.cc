@@ -419,7 +419,9 @@ Result<void> HintDelivery::settle(NodeId target, OwnerDelivery& delivery, Item& 
   --delivery.open;
   if (item.row) TRY(book_.settle(turn, target, item.key, *item.row));
   // A former owner has one bulk hint for everything. `rift members remove` watches its progress.
-  if (!item.row && !core_.placement.owner()) ++core_.counters.hints_delivered;
+  // While the target refuses values, the pass repeats, and the keys that it has are no progress.
+  const bool is_progress = item.bytes > 0 || delivery.bulk.pause == Duration::zero();
+  if (!item.row && !core_.placement.owner() && is_progress) ++core_.counters.hints_delivered;
   return {};
 }
 

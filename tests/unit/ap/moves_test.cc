@@ -177,6 +177,28 @@ TEST(ApMove, AFormerOwnerHandsOverAtThePaceOfTheThrottle) {
   EXPECT_TRUE(c.contents(2).empty());
 }
 
+// `rift members remove` waits for as long as this count grows.
+TEST(ApMove, AHandOverToAFullOwnerShowsNoProgressUntilItHasSpace) {
+  RepairingCluster c(Merge::lww, 4);
+  c.fill(1, 100, 100);
+  c.split(nodes_of({1, 3, 4}), nodes_of({2}));
+  c.must(2, put("lonely", "v"));
+  c.begin_move({1, 4, 3});
+  c.finish_move();
+  c.at(3).store().set_pressure(env::Pressure::disk_full);
+  c.heal_and_see();
+  c.run_for(seconds(5));
+  const std::uint64_t delivered = c.counter(2, Counter::hints_delivered);
+  EXPECT_GE(delivered, 2 * 101U) << "n1 and n4 have taken every key";
+  c.run_for(seconds(30));
+  EXPECT_FALSE(c.contents(2).empty());
+  EXPECT_EQ(c.counter(2, Counter::hints_delivered), delivered);
+  c.at(3).store().set_pressure(env::Pressure::none);
+  c.run_for(seconds(10));
+  EXPECT_TRUE(c.contents(2).empty());
+  EXPECT_EQ(c.must(3, get("lonely")).value, Bytes("v"));
+}
+
 TEST(ApMove, TheThrottleSetsThePace) {
   HandoffThrottle slow(100'000);
   RepairingCluster c(Merge::lww, 4, [&](NodeId node, ap::Options& options) {
