@@ -42,7 +42,8 @@ def test_workers_have_their_own_clusters() -> None:
     pytest.importorskip("xdist")
     with new_project() as project:
         output = project.run(SIZES, "-n", "3")
-        assert re.search(r"1 failed, 4 passed(, \d+ warnings)? in", output), output  # Debian 13's protobuf warns
+        # Debian 13's protobuf adds deprecation warnings.
+        assert re.search(r"1 failed, 4 passed(, \d+ warnings)? in", output), output
         assert not project.leftovers()
 
 

@@ -1,4 +1,7 @@
-"""Starts programs without a fork, which gRPC may not survive. `subprocess` forks under gevent, and in Python 3.9."""
+"""Starts programs without a fork, which gRPC may not survive.
+
+`subprocess` forks under gevent, and in Python 3.9.
+"""
 from __future__ import annotations
 
 import contextlib
@@ -32,7 +35,8 @@ def run(command: Sequence[str], variables: Mapping[str, str], text: bytes) -> su
         pid = spawn(command, variables, (stdin.fileno(), stdout.fileno(), stderr.fileno()))
         try:
             status = os.waitpid(pid, 0)[1]
-        except ChildProcessError:  # SIGCHLD is ignored, so the status is lost; `subprocess` also takes 0
+        except ChildProcessError:
+            # If SIGCHLD is ignored, the status is lost. `subprocess` then reports 0 too.
             status = 0
         except BaseException:  # such as Ctrl-C
             stop(pid, signal.SIGKILL)

@@ -84,7 +84,8 @@ def _running(program: str, flags: list[str]) -> Iterator[Path]:
     with open(os.devnull) as nothing, tempfile.TemporaryFile("w+") as errors:
         reading, writing = os.pipe()
         with open(reading) as output:
-            with open(writing, "w"):  # only the watchdog keeps this end, so its exit ends the output
+            # Only the watchdog keeps this end open, so its exit ends the output.
+            with open(writing, "w"):
                 watchdog = spawn(command, os.environ, (nothing.fileno(), writing, errors.fileno()))
             try:
                 home, line = output.readline(), output.readline()
