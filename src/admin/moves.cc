@@ -28,6 +28,25 @@ bool answers(const Survey& survey, NodeId node) {
   return reply != survey.nodes.end() && reply->second;
 }
 
+// A node with a full disk refuses new values, so nothing can move to it.
+Nodes with_full_disk(const Survey& survey, Nodes nodes) {
+  std::erase_if(nodes, [&](NodeId node) {
+    const NodeStatus* status = survey.status(node);
+    return status == nullptr || !status->disk || !status->disk->is_full();
+  });
+  return nodes;
+}
+
+// Returns "; n3 is unreachable", "; n3, n4 are unreachable", or nothing.
+std::string clause_on(const std::set<NodeId>& nodes, std::string_view of_one, std::string_view of_several) {
+  if (nodes.empty()) return {};
+  return fmt::format("; {} {}", names_of({nodes.begin(), nodes.end()}), nodes.size() == 1 ? of_one : of_several);
+}
+
+std::string clause_on_full(const std::set<NodeId>& nodes) {
+  return clause_on(nodes, "has a full disk", "have full disks");
+}
+
 std::uint64_t filled_percent_of(const Group& group, const Nodes& new_owners) {
   std::uint64_t least = 100;
   for (const NodeId node : new_owners) {
@@ -53,6 +72,7 @@ std::optional<Move> move_of(const Survey& survey, const Group& group) {
   for (const auto& [node, reply] : survey.nodes) {
     if (!reply && (holds(move.from, node) || holds(move.to, node))) move.silent.push_back(node);
   }
+  move.full = with_full_disk(survey, move.to);
   return move;
 }
 
@@ -90,19 +110,19 @@ std::vector<std::string> partitions_of(const std::vector<Move>& moves) {
 
 std::string describe(const std::vector<Move>& moves) {
   std::set<NodeId> silent;
+  std::set<NodeId> full;
   std::uint64_t percent_sum = 0;
   std::uint64_t measured = 0;
   for (const Move& move : moves) {
     silent.insert(move.silent.begin(), move.silent.end());
+    full.insert(move.full.begin(), move.full.end());
     percent_sum += move.filled_percent.value_or(0);
     measured += move.filled_percent ? 1U : 0U;
   }
   std::string text = moves.size() == 1 ? moves.front().partition + " is moving"
                                        : fmt::format("{} partitions are moving", moves.size());
   if (measured > 0) text += fmt::format(", {} % copied", percent_sum / measured);
-  if (silent.empty()) return text;
-  return fmt::format("{}; {} {} unreachable", text, names_of({silent.begin(), silent.end()}),
-                     silent.size() == 1 ? "is" : "are");
+  return text + clause_on(silent, "is unreachable", "are unreachable") + clause_on_full(full);
 }
 
 std::vector<Move> moves_in(const Survey& survey, const std::string& keyspace) {
@@ -145,10 +165,12 @@ Departure departure_of(const Survey& survey, NodeId node) {
   Departure departure{.groups = groups_with(survey, node), .progress = {}, .why_stuck = {}};
   std::vector<Move>& moves = departure.moves;
   std::vector<std::string> cp_groups;
+  std::set<NodeId> full;
   for (const Group& group : survey.groups) {
     if (std::ranges::find(departure.groups, group.name) == departure.groups.end()) continue;
     if (group.mode == Mode::cp) cp_groups.push_back(group.name);
     if (group.mode == Mode::ap && holds(group.owners, node)) moves.push_back(*move_of(survey, group));
+    for (const NodeId owner : with_full_disk(survey, without(group.owners, {node}))) full.insert(owner);
   }
   const std::string name = to_string(node);
   const bool is_up = answers(survey, node);
@@ -160,6 +182,7 @@ Departure departure_of(const Survey& survey, NodeId node) {
     departure.progress = is_up ? name + " is handing off its writes for " + some_of(departure.groups)
                                : name + " is unreachable, and may hold writes that no other node has";
   }
+  if (moves.empty()) departure.progress += clause_on_full(full);
   departure.why_stuck = fmt::format("{0} is still needed by {1} ({2}); to continue, run `rift members remove {0}`",
                                     name, some_of(departure.groups), departure.progress);
   if (!is_up)

@@ -17,15 +17,16 @@ struct Move {
   std::string partition;  // "carts/3"
   std::vector<NodeId> from;
   std::vector<NodeId> to;
-  // The next two are set by moves_in() only.
+  // The next three are set by moves_in() only.
   std::optional<std::uint64_t> filled_percent{};  // ap: of the new owner that has the least
   std::vector<NodeId> silent{};                   // old and new owners that do not answer
+  std::vector<NodeId> full{};                     // those of `to` that have a full disk
 };
 
 // Returns "from n2 to n6", "to n4, n5 too" or "away from n2".
 std::string route_of(const Move& move);
 std::vector<std::string> partitions_of(const std::vector<Move>& moves);
-// Returns "3 partitions are moving, 40 % copied; n3 does not answer". `moves` is not empty.
+// Returns "3 partitions are moving, 40 % copied; n3 is unreachable". `moves` is not empty.
 std::string describe(const std::vector<Move>& moves);
 
 // The unfinished moves of a keyspace: ap partitions with next owners, and cp groups whose voters

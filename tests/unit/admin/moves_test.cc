@@ -76,6 +76,19 @@ TEST(Departure, WaitsForTheMoveAndThenForTheHandOver) {
   EXPECT_THAT(departure_of(cluster.survey, n3).groups, IsEmpty());
 }
 
+TEST(Departure, NamesAFullDiskThatHoldsItUp) {
+  Moving cluster;
+  const env::Space full{.reserve_bytes = 1};
+  cluster.survey.nodes.at(n3)->status.disk = full;  // it only gives data away
+  cluster.survey.nodes.at(n4)->status.disk = full;
+  EXPECT_EQ(departure_of(cluster.survey, n3).progress, "bank/0 is moving, 0 % copied; n4 has a full disk");
+  cluster.finish();
+  cluster.replica(n3).role = ReplicaRole::fallback;
+  cluster.survey.nodes.at(n1)->status.disk = full;
+  EXPECT_THAT(departure_of(cluster.survey, n3).why_stuck,
+              HasSubstr("(n3 is handing off its writes for bank/0; n1, n4 have full disks)"));
+}
+
 TEST(Departure, OfADeadOwnerNeedsTheWordOfTheOperator) {
   Moving cluster({n1, n2, n4});
   cluster.finish();
