@@ -30,13 +30,15 @@ constexpr Literal matrix_legend = R"html(<section class="card"><h2>How to read t
 <dt>EXPECTED</dt><dd>An anomaly occurred, such as a stale read, and the keyspace permits it.</dd>
 <dt>FAIL</dt><dd>A guarantee, or an expectation of the experiment, was violated.</dd>
 <dt>NOT SHOWN</dt><dd>The experiment requires an anomaly, and it did not occur.</dd>
-<dt>INCONCLUSIVE</dt><dd>There is too little evidence, or the machine was overloaded.</dd>
-<dt>SKIPPED, ERROR</dt><dd>The row cannot run here; the run aborted.</dd>
+<dt>INCONCLUSIVE</dt><dd>There is too little evidence, a fault had no measured effect, a check could not decide,
+or the machine was overloaded.</dd>
+<dt>SKIPPED</dt><dd>The row cannot run here.</dd>
+<dt>ERROR</dt><dd>The run aborted.</dd>
 <dt>3/2, at ONE</dt><dd>The nodes on each side of a partition; how many replicas must respond to a request.</dd>
 <dt>minority, majority</dt><dd>The clients of the nodes that the fault hit or cut off; the clients of the other nodes.</dd>
-<dt>served</dt><dd>The share of their requests during the fault that got a result. It leaves out 2.5 s after each
-change, for an election. With several faults, it covers the time from the first to the last, so a node that
-was killed can also have served.</dd>
+<dt>served</dt><dd>The share of their requests during the fault that got a result. After each change, the nodes
+get 2.5 s to choose a new leader, and longer between regions. That time does not count. With several faults, the
+share covers the time from the first to the last, so a node that was killed can also have served.</dd>
 <dt>stale reads</dt><dd>Reads that missed an acknowledged write.</dd>
 <dt>lost writes</dt><dd>Acknowledged writes that were overwritten by a write that had not seen them.
 Those that are missing from a cart at the end are also counted as items.</dd>
