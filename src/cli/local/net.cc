@@ -102,7 +102,7 @@ void note_remaining_outages(Output& output, const ClusterChoice& cluster) {
                 cluster.flag());
   }
   for (const Json& node : status["nodes"].elements()) {
-    const std::string remedy = restart_command_in(node, cluster);
+    const std::string remedy = restart_command_from_status(node, cluster);
     if (!remedy.empty())
       output.note("{} is still {}; to bring it back: {}", node["node"].text(), node["state"].text(), remedy);
   }

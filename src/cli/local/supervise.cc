@@ -60,7 +60,7 @@ Result<std::string> ask_supervisor(const std::string& dir, const SupervisorReque
   return rift::fail(code_named(value["code"].text()), value["why"].text());
 }
 
-std::string restart_command_in(const Json& report, const ClusterChoice& cluster) {
+std::string restart_command_from_status(const Json& report, const ClusterChoice& cluster) {
   const std::string state = report["state"].text();
   if (state != "paused" && state != "stopped") return {};
   return fmt::format("rift cluster {} {}{}", state == "paused" ? "resume" : "restart", report["node"].text(),
@@ -71,7 +71,7 @@ std::string restart_command_for(const ClusterChoice& cluster, const std::string&
   const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
   if (!answer) return {};
   for (const Json& report : Json::parse(*answer)["nodes"].elements()) {
-    if (report["node"].text() == node) return restart_command_in(report, cluster);
+    if (report["node"].text() == node) return restart_command_from_status(report, cluster);
   }
   return {};
 }

@@ -32,7 +32,7 @@ Result<std::string> ask_supervisor(const std::string& dir, const SupervisorReque
 // state is unknown.
 std::string restart_command_for(const ClusterChoice& cluster, const std::string& node);
 // The same for one of the "nodes" in the supervisor's status.
-std::string restart_command_in(const Json& report, const ClusterChoice& cluster);
+std::string restart_command_from_status(const Json& report, const ClusterChoice& cluster);
 
 // What to try if no node or no supervisor of a cluster answers. Empty if the error itself says it.
 std::string unreachable_hint(const ClusterChoice& cluster, const Error& error);
