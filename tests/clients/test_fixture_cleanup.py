@@ -4,10 +4,13 @@ from __future__ import annotations
 import os
 import re
 import signal
+from pathlib import Path
 
 import pytest
 from clusters import eventually
 from user_project import new_project
+
+from riftkv.testing._process import run
 
 WAITS = """
 import pathlib, signal, time
@@ -58,3 +61,23 @@ def test_a_signal_to_pytest_ends_the_cluster(number: int, moment: str) -> None:
         if number != signal.SIGINT:
             eventually(lambda: not project.leftovers(), "the watchdog cleans up")
         assert not project.leftovers()
+
+
+def test_a_command_runs_while_sigchld_is_ignored() -> None:
+    previous = signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    try:
+        assert run(["/bin/cat"], {}, b"tea").stdout == b"tea"
+    finally:
+        signal.signal(signal.SIGCHLD, previous)
+
+
+def test_an_interrupt_ends_the_running_command(tmp_path: Path) -> None:
+    script = 'echo $$ >"$0"; until grep -q "^State:.S" /proc/$PPID/status; do :; done; kill -USR1 $PPID; exec sleep 600'
+    previous = signal.signal(signal.SIGUSR1, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            run(["/bin/sh", "-c", script, str(tmp_path / "pid")], os.environ, b"")
+    finally:
+        signal.signal(signal.SIGUSR1, previous)
+    with pytest.raises(ProcessLookupError):
+        os.kill(int((tmp_path / "pid").read_text()), 0)

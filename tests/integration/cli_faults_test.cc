@@ -91,6 +91,16 @@ TEST_F(CliTest, AResumeNamesARunningNodeThatDoesNotAnswer) {
   EXPECT_FALSE(run_json({"cluster", "restart", "n3"}, done, "cluster_change").contains("unconnected"));
 }
 
+TEST_F(CliTest, AHealThatNoNodeAnswersDoesNotClaimAReconnection) {
+  const json nodes = json::parse(run({"cluster", "status", "-o", "json"}).out).at("nodes");
+  ASSERT_EQ(run({"net", "cut", "n1", "/", "n2"}).exit, done);
+  for (const json& node : nodes) EXPECT_EQ(::kill(node.at("pid"), SIGSTOP), 0);
+  const Finished healed = run({"net", "heal"});
+  for (const json& node : nodes) EXPECT_EQ(::kill(node.at("pid"), SIGCONT), 0);
+  EXPECT_EQ(healed.exit, done);
+  EXPECT_THAT(healed.err, HasSubstr("cannot tell whether the nodes reach each other"));
+}
+
 TEST_F(CliTest, AReadOfAReplicaThatIsCutOffSaysThatItMayBeStale) {
   for (const std::string keyspace : {"bank", "carts"})
     ASSERT_EQ(run({"put", "--ks", keyspace, "news", "old", "-c", "all", "--deadline", "20s"}).exit, done);

@@ -40,7 +40,8 @@ Result<void> without_value(const Result<topology::Catalog>& result) {
 // The operator knows which nodes are sound, and names those with the newest map first.
 admin::Members Procedures::members() {
   calls_->begin_command(command_time_max, [this] {
-    run_.result.failures.emplace_back("a command neither ended nor gave up within five minutes");
+    run_.result.failures.push_back(
+        fmt::format("a command neither ended nor gave up within {:g} s", to_seconds(command_time_max)));
   });
   const admin::Members first({sim::SimNetwork::address_of(situation_.running_members().front())}, command_limit,
                              calls_);
