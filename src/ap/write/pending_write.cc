@@ -188,9 +188,12 @@ Result<void> PendingWrite::respond_if_decided(Turn& turn) {
   const auto may_have = [this](NodeId node) { return quorum_.may_have(node); };
   const bool lacks_region = is_regional(level_) && core_.placement.regions().shortfall(level_, may_have);
   if (!quorum_.impossible() && !lacks_region) return {};
+  std::vector<NodeId> rejecting = quorum_.nodes();
+  std::erase_if(rejecting, may_have);
   std::string why = fmt::format(
-      "level {} needs {} replicas, but too many rejected the write (clock skew or a full disk); it is stored on {}",
-      to_string(level_), quorum_.needed(), to_string(core_.self()));
+      "level {} needs {} replicas, but {} rejected the write (clock skew or a full disk); it is stored on {}",
+      to_string(level_), quorum_.needed(), rejecting.empty() ? "too many" : names_of(rejecting),
+      to_string(core_.self()));
   return respond(Code::level_missed, std::move(why), turn);
 }
 
@@ -205,8 +208,11 @@ std::string PendingWrite::why_late() const {
     return fmt::format("{} of the replicas in {} acknowledged in time, but level {} needs {}", few->counted,
                        few->region, to_string(level_), few->needed);
   }
-  return fmt::format("{} of {} replicas acknowledged in time, but level {} needs {}", quorum_.count(),
-                     core_.placement.copies(), to_string(level_), quorum_.needed());
+  std::vector<NodeId> late = *core_.placement.owners();
+  std::erase_if(late, has);
+  const std::string others = late.empty() ? "" : fmt::format(" ({} did not)", names_of(late));
+  return fmt::format("{} of {} replicas acknowledged in time{}, but level {} needs {}", quorum_.count(),
+                     core_.placement.copies(), others, to_string(level_), quorum_.needed());
 }
 
 Result<void> PendingWrite::let_go(Turn& turn) {

@@ -43,6 +43,20 @@ TEST(ApWrites, OneBesideAHangingDiskEndsUnknownWithinItsBudget) {
   EXPECT_EQ(reply->outcome, Outcome::unknown);
 }
 
+TEST(ApWrites, AMissedLevelNamesTheOwnersThatWereLateOrRefused) {
+  ApCluster c;
+  c.at(3).store().set_pressure(env::Pressure::disk_full);
+  EXPECT_EQ(c.call(NodeId(1), at_level(put("k", "v"), Level::all))->why,
+            "level all needs 3 replicas, but n3 rejected the write (clock skew or a full disk); it is stored on n1");
+  c.at(3).store().set_pressure(env::Pressure::none);
+  c.hold_disk(NodeId(2));
+  const auto id = c.submit(NodeId(1), kit::with_budget(at_level(put("k", "w"), Level::all), milliseconds(500)));
+  c.run_for(milliseconds(600));
+  EXPECT_EQ(
+      c.take_reply(NodeId(1), id)->why,
+      "2 of 3 replicas acknowledged in time (n2 did not), but level all needs 3; the write may still take effect");
+}
+
 TEST(ApWrites, CopiesReachEveryOwner) {
   ApCluster c(5);
   ASSERT_TRUE(c.call(NodeId(2), put("k", "v")));
