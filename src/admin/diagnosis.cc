@@ -74,7 +74,8 @@ void report_unreachable(Examination& it, const topology::Member& member, const E
 }
 
 std::string remedy_for_unready(const topology::Member& member, const NodeStatus& status) {
-  if (member.state == topology::MemberState::leaving) return "let `rift members remove` finish";
+  if (member.state == topology::MemberState::leaving)
+    return "its removal has not finished; to continue it: rift members remove " + to_string(member.node);
   if (member.state == topology::MemberState::lost || status.identity.disk == member.disk) return "check the node's log";
   return fmt::format(
       "it runs on another data directory. If its own is lost: rift members replace {}; for a whole region, see "
@@ -137,8 +138,9 @@ void examine_disks(Examination it) {
                 name + " has read a corrupt block from its disk; a compaction of that file can end the node",
                 "check that disk; if rift reclaim fails on that node, replace its data directory");
     if (!status->disk || *status->disk == env::Space{}) continue;
-    const std::string room = fmt::format("{} has {} MB free, and reserves {} MB for internal use", name,
-                                         status->disk->free_bytes / 1'000'000, status->disk->reserve_bytes / 1'000'000);
+    const std::string room =
+        fmt::format("{} has {} MiB free, and reserves {} MiB for the storage engine", name,
+                    status->disk->free_bytes / limits::mebi, status->disk->reserve_bytes / limits::mebi);
     if (status->disk->is_full()) {
       it.report(status->identity.node, Severity::problem, room + ": it refuses puts", "delete keys, or add disk space");
     } else if (status->disk->free_bytes < status->disk->reserve_bytes + free_bytes_advised) {

@@ -72,7 +72,7 @@ std::optional<Move> move_of(const Survey& survey, const Group& group) {
   for (const auto& [node, reply] : survey.nodes) {
     if (!reply && (holds(move.from, node) || holds(move.to, node))) move.silent.push_back(node);
   }
-  move.full = with_full_disk(survey, move.to);
+  move.full = with_full_disk(survey, without(move.to, move.from));
   return move;
 }
 
@@ -170,7 +170,9 @@ Departure departure_of(const Survey& survey, NodeId node) {
     if (std::ranges::find(departure.groups, group.name) == departure.groups.end()) continue;
     if (group.mode == Mode::cp) cp_groups.push_back(group.name);
     if (group.mode == Mode::ap && holds(group.owners, node)) moves.push_back(*move_of(survey, group));
-    for (const NodeId owner : with_full_disk(survey, without(group.owners, {node}))) full.insert(owner);
+    const Nodes next = next_owners_of(survey, group);
+    const Nodes& staying = next.empty() ? group.owners : next;
+    for (const NodeId owner : with_full_disk(survey, without(staying, {node}))) full.insert(owner);
   }
   const std::string name = to_string(node);
   const bool is_up = answers(survey, node);
@@ -183,8 +185,10 @@ Departure departure_of(const Survey& survey, NodeId node) {
                                : name + " is unreachable, and may hold writes that no other node has";
   }
   if (moves.empty()) departure.progress += clause_on_full(full);
-  departure.why_stuck = fmt::format("{0} is still needed by {1} ({2}); to continue, run `rift members remove {0}`",
-                                    name, some_of(departure.groups), departure.progress);
+  const std::string first =
+      full.empty() ? "" : "free disk space on " + names_of({full.begin(), full.end()}) + ", then ";
+  departure.why_stuck = fmt::format("{0} is still needed by {1} ({2}); to continue, {3}run `rift members remove {0}`",
+                                    name, some_of(departure.groups), departure.progress, first);
   if (!is_up)
     departure.why_stuck +=
         fmt::format(", or give up the writes that only this node has with `rift members recover --lost {}`", name);
@@ -194,7 +198,8 @@ Departure departure_of(const Survey& survey, NodeId node) {
 std::string TimeLeft::describe(const std::vector<Move>& moves, Time now) {
   std::uint64_t left = 0;
   for (const Move& move : moves) {
-    if (!move.silent.empty()) first_left_ = 0;  // the move stands still, and its pace counts anew
+    // The move stands still, and its pace counts anew.
+    if (!move.silent.empty() || !move.full.empty()) first_left_ = 0;
     left += 100 - std::min<std::uint64_t>(move.filled_percent.value_or(100), 100);
   }
   return describe(left, now);
@@ -225,6 +230,7 @@ void Patience::observe(const Survey& survey, const std::vector<std::string>& awa
       const std::string name = fmt::format("{} {} {} {} ", group.name, partition->placement, to_string(node),
                                            survey.nodes.at(node)->status.identity.incarnation);
       if (has_progressed(name, replica)) is_further = true;
+      if (has_scanned_further(name, replica, group.owners)) is_further = true;
     }
   }
   if (is_further) progressed_ = now;
@@ -241,6 +247,19 @@ bool Patience::has_progressed(const std::string& name, const ReplicaStatus& repl
   if (replica.role != ReplicaRole::fallback) return false;
   const bool keeps_less = is_record(name + "kept", -static_cast<std::int64_t>(replica.hints));
   return is_record(name + "delivered", count(Counter::hints_delivered)) || keeps_less;
+}
+
+// After a refusal, a former owner scans its keys again, and does not count those that the target
+// has. Its position still shows progress, but only the first time that we see it get that far.
+bool Patience::has_scanned_further(const std::string& name, const ReplicaStatus& replica, const Nodes& owners) {
+  if (replica.role != ReplicaRole::fallback) return false;
+  bool is_further = false;
+  for (const NodeId owner : owners) {
+    const auto percent = replica.counters.resync_percent(owner);
+    if (percent && is_record(name + "scanned for " + to_string(owner), static_cast<std::int64_t>(*percent)))
+      is_further = true;
+  }
+  return is_further;
 }
 
 bool Patience::is_record(const std::string& name, std::int64_t value) {

@@ -20,7 +20,7 @@ struct Move {
   // The next three are set by moves_in() only.
   std::optional<std::uint64_t> filled_percent{};  // ap: of the new owner that has the least
   std::vector<NodeId> silent{};                   // old and new owners that do not answer
-  std::vector<NodeId> full{};                     // those of `to` that have a full disk
+  std::vector<NodeId> full{};                     // new owners that have a full disk
 };
 
 // Returns "from n2 to n6", "to n4, n5 too" or "away from n2".
@@ -74,6 +74,7 @@ class Patience {
   // Whether `value` is the first under this name, or above all before it.
   bool is_record(const std::string& name, std::int64_t value);
   bool has_progressed(const std::string& name, const ReplicaStatus& replica);
+  bool has_scanned_further(const std::string& name, const ReplicaStatus& replica, const std::vector<NodeId>& owners);
 
   Duration limit_;
   Time progressed_;

@@ -81,12 +81,17 @@ TEST(Departure, NamesAFullDiskThatHoldsItUp) {
   const env::Space full{.reserve_bytes = 1};
   cluster.survey.nodes.at(n3)->status.disk = full;  // it only gives data away
   cluster.survey.nodes.at(n4)->status.disk = full;
+  cluster.survey.nodes.at(n1)->status.disk = full;  // it gets no copy before the hand-over
   EXPECT_EQ(departure_of(cluster.survey, n3).progress, "bank/0 is moving, 0 % copied; n4 has a full disk");
+  TimeLeft time_left;
+  time_left.describe(moves_in(cluster.survey, "bank"), Time());
+  cluster.replica(n4).counters.set(Counter::filled_percent, 40);
+  EXPECT_EQ(time_left.describe(moves_in(cluster.survey, "bank"), Time(10s)), "");
   cluster.finish();
   cluster.replica(n3).role = ReplicaRole::fallback;
-  cluster.survey.nodes.at(n1)->status.disk = full;
   EXPECT_THAT(departure_of(cluster.survey, n3).why_stuck,
-              HasSubstr("(n3 is handing off its writes for bank/0; n1, n4 have full disks)"));
+              HasSubstr("(n3 is handing off its writes for bank/0; n1, n4 have full disks); to continue, free disk "
+                        "space on n1, n4, then run `rift members remove n3`"));
 }
 
 TEST(Departure, OfADeadOwnerNeedsTheWordOfTheOperator) {
@@ -124,6 +129,12 @@ TEST(Patience, LastsWhileThereIsProgress) {
   cluster.replica(n3).counters.add(Counter::hints_delivered);
   EXPECT_FALSE(is_over_after(11s));
   EXPECT_TRUE(is_over_after(11s));
+  for (const std::uint64_t percent : {10U, 20U}) {
+    cluster.replica(n3).counters.set_resync_percent(n4, percent);
+    EXPECT_FALSE(is_over_after(11s)) << "it offers keys that n4 has";
+  }
+  cluster.replica(n3).counters.set_resync_percent(n4, 15);
+  EXPECT_TRUE(is_over_after(11s)) << "n4 has refused a value, and the scan repeats";
 }
 
 TEST(CheckReplacement, CountsNoNextOwnerAsACopy) {
