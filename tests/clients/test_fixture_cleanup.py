@@ -4,7 +4,6 @@ from __future__ import annotations
 import os
 import re
 import signal
-from pathlib import Path
 
 import pytest
 from clusters import eventually
@@ -71,13 +70,16 @@ def test_a_command_runs_while_sigchld_is_ignored() -> None:
         signal.signal(signal.SIGCHLD, previous)
 
 
-def test_an_interrupt_ends_the_running_command(tmp_path: Path) -> None:
-    script = 'echo $$ >"$0"; until grep -q "^State:.S" /proc/$PPID/status; do :; done; kill -USR1 $PPID; exec sleep 600'
-    previous = signal.signal(signal.SIGUSR1, signal.default_int_handler)
-    try:
-        with pytest.raises(KeyboardInterrupt):
-            run(["/bin/sh", "-c", script, str(tmp_path / "pid")], os.environ, b"")
-    finally:
-        signal.signal(signal.SIGUSR1, previous)
+def test_an_interrupt_ends_the_running_command(monkeypatch: pytest.MonkeyPatch) -> None:
+    awaited = []
+
+    def interrupt(pid: int, _options: int) -> None:
+        monkeypatch.undo()
+        awaited.append(pid)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(os, "waitpid", interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        run(["/bin/sleep", "600"], {}, b"")
     with pytest.raises(ProcessLookupError):
-        os.kill(int((tmp_path / "pid").read_text()), 0)
+        os.kill(awaited[0], 0)
