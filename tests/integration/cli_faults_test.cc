@@ -95,8 +95,9 @@ TEST_F(CliTest, AHealThatNoNodeAnswersDoesNotClaimAReconnection) {
   const json nodes = json::parse(run({"cluster", "status", "-o", "json"}).out).at("nodes");
   ASSERT_EQ(run({"net", "cut", "n1", "/", "n2"}).exit, done);
   for (const json& node : nodes) EXPECT_EQ(::kill(node.at("pid"), SIGSTOP), 0);
-  const Finished healed = run({"net", "heal"});
+  const Finished healed = run({"net", "heal", "-o", "json"});
   for (const json& node : nodes) EXPECT_EQ(::kill(node.at("pid"), SIGCONT), 0);
+  EXPECT_TRUE(json::parse(healed.out).contains("reconnection_unknown")) << healed.out;
   EXPECT_EQ(healed.exit, done);
   EXPECT_THAT(healed.err, HasSubstr("cannot tell whether the nodes reach each other"));
 }

@@ -151,6 +151,9 @@ def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
         assert "n1" not in rift("members list")
         rift("net cut n1 / n3")
         assert "unconnected" not in rift.json("net heal"), "n1 still runs, but is no member"
+        rift("cluster pause n1")
+        assert "n1" not in rift.attempt("net heal").stderr, "nobody should bring it back"
+        rift("cluster resume n1")
         assert re.match("NOT DONE .*n1 is not a member", rift.refused("members label n3 n1 --region a"), re.DOTALL)
         rift("keyspace create later --mode cp")
         assert "later" in rift("keyspace ls")

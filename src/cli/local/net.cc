@@ -92,7 +92,7 @@ void note_remaining_faults(Output& output, const ClusterChoice& cluster) {
   }
 }
 
-// Names what else keeps the nodes apart: other cuts, and nodes that do not run.
+// Names what else keeps the nodes apart: other cuts, and members that do not run.
 void note_remaining_outages(Output& output, const ClusterChoice& cluster) {
   const auto answer = ask_supervisor(cluster.folder(), {.verb = "status"});
   if (!answer) return;
@@ -103,7 +103,7 @@ void note_remaining_outages(Output& output, const ClusterChoice& cluster) {
   }
   for (const Json& node : status["nodes"].elements()) {
     const std::string remedy = restart_command_from_status(node, cluster);
-    if (!remedy.empty())
+    if (!remedy.empty() && !is_known_to_be_no_member(cluster, node["node"].text()))
       output.note("{} is still {}; to bring it back: {}", node["node"].text(), node["state"].text(), remedy);
   }
 }

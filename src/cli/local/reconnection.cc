@@ -1,5 +1,6 @@
 #include "cli/local/reconnection.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -7,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "admin/members.h"
+#include "base/node_list.h"
 #include "cli/command/json.h"
 #include "cli/common/await_until.h"
 #include "cli/common/fresh_view.h"
@@ -61,21 +63,33 @@ std::vector<NodeId> running_members(const admin::Survey& survey, const RunningNo
   return nodes;
 }
 
-NodeId silent_one_of(const admin::Survey& survey, NodeId first, NodeId second) {
-  if (survey.status(first) == nullptr) return first;
-  return survey.status(second) == nullptr ? second : NodeId();
-}
-
 std::vector<NodePair> unconnected_pairs(const admin::Survey& survey, const RunningNodes& running, const CutLinks& cut) {
   const std::vector<NodeId> nodes = running_members(survey, running);
   std::vector<NodePair> pairs;
   for (const NodeId first : nodes) {
     for (const NodeId second : nodes) {
       if (first >= second || cut.contains({to_string(first), to_string(second)})) continue;
-      if (!survey.are_connected(first, second)) pairs.push_back({first, second, silent_one_of(survey, first, second)});
+      if (survey.are_connected(first, second)) continue;
+      std::vector<NodeId> silent{first, second};
+      std::erase_if(silent, [&](NodeId node) { return survey.status(node) != nullptr; });
+      pairs.push_back({first, second, std::move(silent)});
     }
   }
   return pairs;
+}
+
+// Nodes on new disks have no cluster map. If only those run, there is no member to wait for.
+bool are_all_new(const RunningNodes& running) {
+  return std::ranges::all_of(running.endpoints, [](const std::string& endpoint) {
+    const auto map = admin::Members({endpoint}).catalog();
+    return !map && map.error().code == Code::not_ready;
+  });
+}
+
+std::vector<NodeId> silent_ones_of(const std::vector<NodePair>& pairs) {
+  std::set<NodeId> silent;
+  for (const NodePair& pair : pairs) silent.insert(pair.silent.begin(), pair.silent.end());
+  return {silent.begin(), silent.end()};
 }
 
 }  // namespace
@@ -84,25 +98,35 @@ Unconnected await_reconnection(const ClusterChoice& cluster) {
   using Pairs = std::vector<NodePair>;
   const auto deadline = std::chrono::steady_clock::now() + reconnection_limit;
   const CutLinks cut = TRY(links_still_cut(cluster));
-  const RunningNodes running = TRY(running_nodes(cluster));
-  if (running.names.empty()) return Pairs();
-  const admin::Members members(await_fresh_view(running.endpoints));
-  const auto ask = [&]() -> Unconnected { return unconnected_pairs(TRY(members.survey()), running, cut); };
+  const admin::Members members(await_fresh_view(TRY(running_nodes(cluster)).endpoints));
+  const auto ask = [&]() -> Unconnected {
+    const RunningNodes running = TRY(running_nodes(cluster));  // a node may stop while we wait
+    if (running.names.empty()) return Pairs();
+    const auto survey = members.survey();
+    if (survey) return unconnected_pairs(*survey, running, cut);
+    if (survey.error().code == Code::not_ready && are_all_new(running)) return Pairs();
+    return Failed(survey.error());
+  };
   const auto progress = [](const Pairs& pairs) {
     return fmt::format("waiting until {} and {} reach each other", to_string(pairs.front().first),
                        to_string(pairs.front().second));
   };
-  Unconnected pairs = await_until(
+  return await_until(
       deadline, ask, [](const Pairs& found) { return found.empty(); }, progress);
-  // Nodes on new disks have no cluster map. If only those run, there is no member to wait for.
-  if (!pairs && pairs.error().code == Code::not_ready) return Pairs();
-  return pairs;
+}
+
+bool is_known_to_be_no_member(const ClusterChoice& cluster, const std::string& node) {
+  const auto running = running_nodes(cluster);
+  if (!running) return false;
+  const auto map = admin::Members(running->endpoints).catalog();
+  return map && std::ranges::none_of(map->members, [&](const auto& member) { return to_string(member.first) == node; });
 }
 
 std::string reconnection_help() {
   return fmt::format(
       "Then waits until the running members reach each other over the links that are\n"
-      "not cut. After about {} s, it gives up and names those that do not.",
+      "not cut. After about {} s, it gives up and names those that do not.\n"
+      "Nodes that do not answer make that time longer.",
       reconnection_limit.count());
 }
 
@@ -110,18 +134,20 @@ void set_unconnected(Json& document, const Unconnected& pairs) {
   const auto to_json = [](const NodePair& pair) {
     return Json::array().push(to_string(pair.first)).push(to_string(pair.second));
   };
+  if (!pairs) document.set("reconnection_unknown", pairs.error().detail);
   if (pairs && !pairs->empty()) document.set("unconnected", Json::array_of(*pairs, to_json));
 }
 
 void note_unconnected(Output& output, const Unconnected& pairs, const ClusterChoice& cluster) {
   if (!pairs) output.warn("cannot tell whether the nodes reach each other: {}", pairs.error().detail);
   if (!pairs || pairs->empty()) return;
-  const NodePair& pair = pairs->front();
-  if (pair.silent != NodeId()) {
-    output.note("after {} s, {} is running but does not answer; to find out why: rift doctor{}",
-                reconnection_limit.count(), to_string(pair.silent), cluster.flag());
+  if (const auto silent = silent_ones_of(*pairs); !silent.empty()) {
+    output.note("after {} s, {} {}; to find out why: rift doctor{}", reconnection_limit.count(), names_of(silent),
+                silent.size() == 1 ? "is running but does not answer" : "are running but do not answer",
+                cluster.flag());
     return;
   }
+  const NodePair& pair = pairs->front();
   const std::string others = pairs->size() == 1 ? "" : fmt::format(" (one of {} such pairs)", pairs->size());
   output.note("after {} s, {} and {} do not reach each other{}; look for a long delay or a loss in: rift net show{}",
               reconnection_limit.count(), to_string(pair.first), to_string(pair.second), others, cluster.flag());

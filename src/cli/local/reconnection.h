@@ -16,7 +16,7 @@ namespace rift::cli {
 struct NodePair {
   NodeId first;
   NodeId second;
-  NodeId silent;  // the one that runs but does not report its status; 0: both report
+  std::vector<NodeId> silent;  // those of the two that run, but do not report their status
 };
 
 // The pairs that do not reach each other, or why we cannot tell.
@@ -26,6 +26,9 @@ using Unconnected = Result<std::vector<NodePair>>;
 // them. Gives up after the time that reconnection_help() names.
 Unconnected await_reconnection(const ClusterChoice& cluster);
 std::string reconnection_help();
+
+// Whether a running node's cluster map lacks `node`, for example after its removal.
+bool is_known_to_be_no_member(const ClusterChoice& cluster, const std::string& node);
 
 // These do nothing if all nodes have reconnected.
 void set_unconnected(Json& document, const Unconnected& pairs);
