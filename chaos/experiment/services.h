@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/result.h"
 #include "chaos/check/row.h"
 #include "chaos/fault/active_faults.h"
 

@@ -88,7 +88,8 @@ TEST(LabLesson, KeepsItsLevelsAndEvidenceUntilTheStudentGoesOnByHand) {
   EXPECT_EQ(later.measured, ended.measured);
   EXPECT_EQ(later.last_moment(), ended.last_moment());
   EXPECT_TRUE(later.writes.has({"carts", n5}, 2, Mark::down));
-  MUST(simulation->act("heal", MUST(Body::parse("{}"))));
+  const Body empty = MUST(Body::parse("{}"));
+  MUST(simulation->act("heal", empty));
   const Scene left = simulation->scene();
   EXPECT_EQ(left.desk.settings, load::default_traffic(lesson.keyspaces));
   EXPECT_FALSE(left.stage || left.writes.has({"carts", n5}, 2, Mark::down));
@@ -106,7 +107,8 @@ TEST(LabLesson, ShowsTheMilkVanishAndLookingChangesNothing) {
   const Scene healed = scene_at(*watched, 18s);
   EXPECT_THAT(held_of(healed, "carts"), testing::Each("bread, tea"));
   EXPECT_THAT(held_of(healed, "bank"), testing::Each("$70"));
-  const std::string history = MUST(*watched->inspect("history", MUST(Body::parse("{}"))));
+  const Body empty = MUST(Body::parse("{}"));
+  const std::string history = MUST(*watched->inspect("history", empty));
   const auto has = [&](const char* pattern) { return testing::Value(history, testing::ContainsRegex(pattern)); };
   EXPECT_TRUE(has("deposits[^}]*bank"));
   EXPECT_FALSE(has("(cart|milk|cheese)[^}]*bank"));
@@ -215,7 +217,8 @@ TEST(LabLesson, WithoutTheCutATransferUnlocksAtOnce) {
   const auto simulation = start(MUST(experiment::find_experiment(std::string(transfer_lesson))), /*only_asks=*/true);
   EXPECT_THAT(scene_at(*simulation, 3s).stage->keys.at(1).held,
               testing::Each(testing::Pair(testing::_, ElementsAre("100"))));
-  MUST(simulation->act("follow", MUST(Body::parse(R"({"node": "n1", "transfer": true})"))));
+  const Body transfer = MUST(Body::parse(R"({"node": "n1", "transfer": true})"));
+  MUST(simulation->act("follow", transfer));
   const Scene scene = scene_at(*simulation, simulation->now().time_since_epoch() + 200ms);
   EXPECT_THAT(scene.transfer->trace, testing::Contains(HasSubstr("has applied")));
   EXPECT_TRUE(state_of(scene.transfer->to, scene).locked.empty());

@@ -31,11 +31,12 @@ TEST(HiddenSteps, AreThoseWithoutAnOpenLinkOrARunningNode) {
 }
 
 TEST(Schedules, AimAtServicesAndAtRepliesInFlight) {
-  const Draft calm = MUST(Draft::of(MUST(experiment::parse_experiment(shop_file, "e"))));
+  const auto shop = MUST(experiment::parse_experiment(shop_file, "e"));
+  const Draft calm = MUST(Draft::of(shop));
   std::map<std::string, int> during_slow_replies, all;
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
-    const auto one =
-        MUST(MUST(with_drawn_faults(calm, {.seed = seed, .is_possible = [](const auto&) { return true; }})).parse());
+    const Draft drawn = MUST(with_drawn_faults(calm, {.seed = seed, .is_possible = [](const auto&) { return true; }}));
+    const auto one = MUST(drawn.parse());
     EXPECT_FALSE(has_hidden_step(one)) << one.source;
     const auto slow = std::ranges::find(one.steps, R"(delay = "all > c")", &experiment::Step::text);
     for (const experiment::Step& step : one.steps) {

@@ -31,8 +31,8 @@ Catalog cluster_with(std::string_view regions, Mode mode, std::string_view facto
                        .disk = {1, n},
                        .region = std::string(1, regions[n - 1])});
   }
-  return MUST(create_keyspace(MUST(found({1, 2}, members)),
-                              {.name = "k", .mode = mode, .partitions = 12, .region_copies = shares(factor)}));
+  const Catalog founded = MUST(found({1, 2}, members));
+  return MUST(create_keyspace(founded, {.name = "k", .mode = mode, .partitions = 12, .region_copies = shares(factor)}));
 }
 
 Result<Catalog> altered(const Catalog& map, KeyspaceAlteration change) {
