@@ -7,6 +7,7 @@
 #include "admin/moves.h"
 #include "admin/rebalance.h"
 #include "base/node_list.h"
+#include "base/units.h"
 #include "cli/common/fresh_view.h"
 #include "cli/common/json_parts.h"
 #include "cli/common/target.h"
