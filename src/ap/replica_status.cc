@@ -59,6 +59,7 @@ ReplicaStatus ApReplica::status() const {
   };
   if (is_behind() && !is_behind_in_region()) status.counters.set(Counter::has_region_data, 1);
   delivery_.report(status.counters);
+  for (const NodeId owner : resync_.silent()) status.counters.set_asks_for_resync(owner);
   if (core_.placement.owner()) report_repair(status);
   report_damage(status);
   return status;

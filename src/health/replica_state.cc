@@ -42,14 +42,19 @@ struct AwaitedHints {
 // Leaves out holders that cannot deliver. Otherwise one faulty node would make all others look bad.
 AwaitedHints hints_for(const Survey& survey, const Group& group, NodeId node) {
   AwaitedHints hints;
+  const auto own = group.replicas.find(node);
   for (const auto& [holder, replica] : group.replicas) {
     const auto debt = std::ranges::find(replica.debts, node, &PendingHints::target);
-    if (debt == replica.debts.end() || is_damaged(replica.role)) continue;
+    const bool has_debt = debt != replica.debts.end();
+    // After an unclean stop, the holder has no bulk hint until the node's request reaches it.
+    const bool is_asked = own != group.replicas.end() && own->second.counters.asks_for_resync(holder);
+    if ((!has_debt && !is_asked) || is_damaged(replica.role)) continue;
+    const std::uint64_t keys = has_debt ? debt->keys : 0;
     // A former owner offers all its records once more, although the owners have them.
-    if (replica.role == ReplicaRole::fallback && debt->keys == 0) continue;
+    if (replica.role == ReplicaRole::fallback && keys == 0) continue;
     if (!survey.are_connected(holder, node) || disk_hangs(*survey.status(holder))) continue;
     hints.holders.push_back(holder);
-    hints.keys += debt->keys;
+    hints.keys += keys;
     const auto progress = replica.counters.resync_percent(node);
     if (!progress) continue;
     const std::uint64_t percent = std::min<std::uint64_t>(*progress, 100);

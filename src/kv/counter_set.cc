@@ -4,6 +4,7 @@ namespace rift {
 namespace {
 
 std::string resync_counter_name(NodeId target) { return "resync_percent_" + to_string(target); }
+std::string request_counter_name(NodeId owner) { return "asks_for_resync_" + to_string(owner); }
 
 }  // namespace
 
@@ -52,5 +53,9 @@ std::optional<std::uint64_t> ReplicaCounters::resync_percent(NodeId target) cons
 void ReplicaCounters::set_resync_percent(NodeId target, std::uint64_t percent) {
   set_by_name(resync_counter_name(target), percent);
 }
+
+bool ReplicaCounters::asks_for_resync(NodeId owner) const { return unlisted().contains(request_counter_name(owner)); }
+
+void ReplicaCounters::set_asks_for_resync(NodeId owner) { set_by_name(request_counter_name(owner), 1); }
 
 }  // namespace rift

@@ -66,7 +66,7 @@ class CounterSet {
 
 using NodeCounters = CounterSet<NodeCounter>;
 
-// An ap replica also has one counter for each node that it resyncs.
+// An ap replica also has one counter for each node that it resyncs, or asks for a resync.
 class ReplicaCounters : public CounterSet<Counter> {
  public:
   using CounterSet::CounterSet;
@@ -74,6 +74,9 @@ class ReplicaCounters : public CounterSet<Counter> {
   // The share of its records that this replica has sent to `target`. Nothing: it sends none.
   std::optional<std::uint64_t> resync_percent(NodeId target) const;
   void set_resync_percent(NodeId target, std::uint64_t percent);
+  // Whether this replica needs a resync from `owner`, and `owner` has yet to confirm the request.
+  bool asks_for_resync(NodeId owner) const;
+  void set_asks_for_resync(NodeId owner);
 };
 
 }  // namespace rift

@@ -34,6 +34,9 @@ class Resync {
   void recover(Turn& turn);  // call when this copy has lost records
   void tick(Turn& turn);
   Time next() const;
+  // The owners that have yet to write the bulk hint. Until then, only this replica knows that it
+  // may lack their writes.
+  const std::set<NodeId>& silent() const { return silent_; }
   // The owners that have yet to deliver what they hold. While there are any, this copy is
   // catching up.
   const std::set<NodeId>& awaited() const { return awaited_; }

@@ -274,6 +274,20 @@ TEST_F(ApCatchingUp, AnUncleanStopOnASoundDiskIsNone) {
   EXPECT_EQ(read(1, Level::all)->outcome, Outcome::done);
 }
 
+// Until then, no other node's status shows that n1 may lack writes.
+TEST_F(ApCatchingUp, AnOwnerReportsItsRequestAfterAnUncleanStopUntilItIsConfirmed) {
+  const auto asks = [&](std::uint32_t owner) { return c.ap(1).status().counters.asks_for_resync(NodeId(owner)); };
+  c.set_filter([](NodeId sender, const Outgoing&) { return sender == NodeId(2); });
+  c.crash(NodeId(1));
+  ASSERT_TRUE(c.restart(NodeId(1)));
+  c.run_for(seconds(1));
+  EXPECT_TRUE(asks(2));
+  EXPECT_FALSE(asks(3));
+  c.set_filter({});
+  c.run_for(seconds(10));
+  EXPECT_FALSE(asks(2));
+}
+
 // A read may bring back one of the owner's own writes. The hints for that write were lost with the
 // disk, so the owner must create them again.
 TEST_F(ApCatchingUp, AWriteThatAReadBringsBackIsOwedToTheOthers) {

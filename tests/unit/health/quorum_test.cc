@@ -71,6 +71,15 @@ TEST(SafeToStop, WaitsForHintsThatCanBeDelivered) {
   EXPECT_EQ(why_not_stop(cluster, n1), "");
 }
 
+TEST(SafeToStop, WaitsForAResyncThatItsSourceHasNotHeardOf) {
+  Reported cluster(Mode::ap);
+  cluster.replica(n3).counters.set_asks_for_resync(n1);
+  EXPECT_EQ(why_not_stop(cluster, n2), "n3 is catching up in bank/0: it waits for a resync from n1");
+  EXPECT_FALSE(obstacles_to_count(cluster.survey(), n3).empty());
+  cluster.isolate(n1);
+  EXPECT_EQ(why_not_stop(cluster, n1), "");
+}
+
 TEST(SafeToStop, CountsANodeThatCatchesUpInNoPartition) {
   Reported cluster(Mode::cp);
   cluster.keyspace().partitions.push_back({.id = PartitionId(3), .owners = {n1, n2, n3}});
