@@ -27,6 +27,11 @@ class Contests {
     }
   }
   void end_turn() { seen_.clear(); }
+  // The keys of the job become contested again only after a new series of losses.
+  void forget(const Job& job) {
+    for (const Bytes& key : job.keys) contested_until_.erase(key);
+    seen_.clear();
+  }
 
   // Jobs without a contested key.
   void note_other_job(Time now) { other_job_at_ = now; }

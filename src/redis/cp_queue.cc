@@ -6,7 +6,6 @@
 #include "redis/commit.h"
 #include "redis/limits.h"
 #include "redis/shared.h"
-#include "topology/regions.h"
 
 namespace rift::redis {
 namespace {
@@ -19,6 +18,8 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
 constexpr int conflicts_before_claim = 2;
 constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
+// A claim must outlast the attempts of the nodes with older claims, and then that of its own node.
+constexpr int claimed_attempts = 4;
 // Nodes of earlier releases make no claims. So after this many txns in a row, a queue rests for the
 // time of a few, and they get their turn.
 constexpr int streak_max = 24;
@@ -266,26 +267,28 @@ void CpQueue::on_conflict(Group& group) {
       "nodes");
   if (conflicts_ >= conflicts_before_claim) contests_.note_loss_despite_claim(group.snapshot, store_.now().steady);
   if (set_losers_aside(group, refusal)) return put_back(group, refusal);
-  // Far from the leader, or with two phases, a claim must outlast the next attempt. Few attempts
-  // fit into a command's time, so a slow one counts twice.
-  const bool may_be_slow = options_.spans || topology::has_regions(*shared_.catalog);
-  const Duration attempt = may_be_slow ? store_.now().steady - group_began_ : Duration();
+  // Few slow attempts fit into a command's time, so each of them counts twice.
+  const Duration attempt = store_.now().steady - group_began_;
   if (group.is_bulk) conflicts_ += attempt > claim_per_conflict ? 2 : 1;
   if (group.is_bulk && conflicts_ >= conflicts_before_claim) {
     for (const auto& [partition, part] : group.snapshot.parts()) claimed_.partitions.insert(partition);
-    claim(std::max(conflicts_ * claim_per_conflict, 2 * attempt));
+    claim(std::max(conflicts_ * claim_per_conflict, claimed_attempts * attempt));
   }
   put_back(group, refusal);
 }
 
-// Returns true if the group has jobs for which claims are of no use. That verdict may be wrong, so
-// each of them claims once more before its time is over.
+// Returns true if the group has jobs for which claims are of no use. That verdict may be wrong: a
+// job also loses to older claims. So before a job's time is over, the queue drops the verdict once,
+// and claims again until the job wins or the verdict returns.
 bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
   const Time now = store_.now().steady;
   const Duration pause = std::min(loser_pause_attempts * (now - group_began_), loser_pause_max);
-  Job& oldest = group.jobs.front();
-  if (oldest.hold.keeps_losing && oldest.deadline - now < txn_budget_min &&
-      !std::exchange(oldest.hold.has_made_last_claim, true)) {
+  const Job& oldest = group.jobs.front();
+  if (oldest.hold.keeps_losing && oldest.deadline - now < txn_budget_min && !oldest.hold.has_made_last_claim) {
+    for (Job& job : group.jobs) {
+      job.hold.has_made_last_claim = true;
+      contests_.forget(job);
+    }
     conflicts_ = conflicts_before_claim;
     return false;
   }

@@ -261,12 +261,7 @@ TEST_F(RedisOnCp, ALoserClaimsThePartitionAndPublishesOnlyOnce) {
   EXPECT_EQ(ask(b, "", seconds(1)), "+OK") << "a claim expires";
 }
 
-TEST_F(RedisOnCp, AClaimFromAFarRegionOutlastsTheNextAttempt) {
-  auto map = MUST(topology::found({1, 2}, {{NodeId(1), "a:1", "a:2", {}}}));
-  map = MUST(topology::create_keyspace(map, {.name = "bank", .redis_db = 0}));
-  map.members.at(NodeId(1)).region = "asia";
-  map.epoch = MapEpoch(100);
-  gateway.on_map(std::make_shared<const topology::Catalog>(map), {}, true);
+TEST_F(RedisOnCp, AClaimFromAFarNodeOutlastsTheNextAttempt) {
   const Duration one_way = std::chrono::milliseconds(150);
   Claims at_leader;
   intercept = [&](const Request& request) {
@@ -279,6 +274,17 @@ TEST_F(RedisOnCp, AClaimFromAFarRegionOutlastsTheNextAttempt) {
   const Time begun = now.steady;
   EXPECT_EQ(ask(a, "incr n"), ":8");
   EXPECT_EQ(now.steady - begun, 8 * one_way) << "two attempts, each with a read and a txn";
+}
+
+TEST_F(RedisOnCp, ACommandThatLosesToAGrpcWriterClaimsOnlyTwoShortSeriesOfAttempts) {
+  intercept = [&](const Request& request) {
+    now.steady += std::chrono::milliseconds(5);
+    if (request.op) write_behind_its_back("n", "7");
+    return std::nullopt;
+  };
+  EXPECT_THAT(ask(a, "incr n"), StartsWith("-REFUSED"));
+  EXPECT_GT(txns(), 200U);
+  EXPECT_EQ(published.size(), 8U) << "each series has three claims and an end";
 }
 
 TEST_F(RedisOnCp, ABlockedPopGetsALaterElementUnlessItsClientHasGone) {

@@ -25,6 +25,7 @@ class Port {
   std::string ask(SessionId id, const std::string& lines, Duration span = {});
 
   Response execute(const Request& request);
+  static std::shared_ptr<const topology::Catalog> map();
   static PartitionId partition_of(ByteView key);  // in database 3
 
   struct Stored {

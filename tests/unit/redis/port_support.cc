@@ -23,16 +23,17 @@ std::shared_ptr<const topology::Catalog> make_port_map() {
 
 }  // namespace
 
-// The map is made once: the fuzzer makes a port for each input.
 Port::Port(bool has_bulk, std::size_t reply_bytes) : budget(std::make_shared<ReplyBudget>(reply_bytes)) {
-  static const auto map = make_port_map();
-  gateway.on_map(map, {}, has_bulk);
+  gateway.on_map(map(), {}, has_bulk);
 }
 
-PartitionId Port::partition_of(ByteView key) {
-  static const auto map = make_port_map();
-  return topology::place(map->keyspaces.at("wide"), key).id;
+// The map is made once: the fuzzer makes a port for each input.
+std::shared_ptr<const topology::Catalog> Port::map() {
+  static const auto made = make_port_map();
+  return made;
 }
+
+PartitionId Port::partition_of(ByteView key) { return topology::place(map()->keyspaces.at("wide"), key).id; }
 
 void Port::run(Duration span) {
   for (const Time end = now.steady + span;;) {

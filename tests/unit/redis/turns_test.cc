@@ -1,0 +1,137 @@
+// Several nodes compete for one key. Each must get its turns, however slow the cluster is.
+#include <array>
+#include <deque>
+#include <set>
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "tests/unit/redis/port.h"
+
+namespace rift::redis {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t commands = 300;
+
+// Three gateways share the store of a Port. The first is on the leader, so it is the fastest.
+// Each has two clients, which repeat one command.
+class Rivals {
+ public:
+  // A message between nodes takes up to `delay_max`, and a commit up to twice as long.
+  Rivals(std::uint64_t seed, Duration delay_max, std::string command)
+      : random_(seed), delay_max_(delay_max), command_(std::move(command)) {
+    for (std::uint32_t id = 1; id <= 3; ++id) {
+      Node& node = nodes_.emplace_back(NodeId(id), random_.next());
+      node.gateway.on_map(Port::map(), {}, true);
+      for (SessionId& client : node.clients) client = node.gateway.open();
+    }
+  }
+
+  // Returns the first `count` replies.
+  std::vector<std::string> run(std::size_t count) {
+    for (Node& node : nodes_) {
+      for (const SessionId client : node.clients) node.gateway.session(client).receive(command_);
+      advance(node);
+    }
+    while (replies_.size() < count) {
+      auto event = events_.extract(events_.begin());
+      port.now = {event.key(), WallTime(std::chrono::floor<WallTime::duration>(event.key().time_since_epoch()))};
+      event.mapped()();
+    }
+    return replies_;
+  }
+
+  Port port;
+
+ private:
+  struct Node {
+    Node(NodeId id, std::uint64_t seed) : gateway(id, seed) {}
+    Gateway gateway;
+    std::array<SessionId, 2> clients{};
+    Time wake_at{};
+  };
+
+  void advance(Node& node) {
+    const Gateway::Output output = node.gateway.advance(port.now);
+    for (const Publication& publication : output.publications) publish(node, publication);
+    for (const Request& request : output.requests) serve(node, request);
+    if (std::exchange(node.wake_at, output.wake_at) != output.wake_at)
+      events_.emplace(output.wake_at, [this, &node] { advance(node); });
+    for (const SessionId client : node.clients) {
+      std::string reply = node.gateway.session(client).take_output();
+      if (reply.empty()) continue;
+      replies_.push_back(std::move(reply));
+      node.gateway.session(client).receive(command_);
+      events_.emplace(port.now.steady, [this, &node] { advance(node); });
+    }
+  }
+
+  void publish(Node& from, const Publication& publication) {
+    for (Node& to : nodes_) {
+      if (&to != &from) carry(from, to, [=, this, &to] { to.gateway.on_publication(publication, port.now); });
+    }
+  }
+
+  void serve(Node& client, const Request& request) {
+    const auto execute = [=, this, &client] {
+      carry(nodes_.front(), client,
+            [this, &client, response = port.execute(request)] { client.gateway.on_responses({response}, port.now); });
+    };
+    carry(client, nodes_.front(), [=, this] {
+      if (!request.op) return execute();
+      committed_at_ = std::max(committed_at_, port.now.steady + delay() + delay());
+      events_.emplace(committed_at_, execute);
+    });
+  }
+
+  // The messages between two nodes keep their order.
+  void carry(Node& from, Node& to, const std::function<void()>& arrive) {
+    Time& arrives_at = arrives_at_[{&from, &to}];
+    arrives_at = std::max(arrives_at, port.now.steady + (&from == &to ? Duration() : delay()));
+    events_.emplace(arrives_at, [this, arrive, &to] {
+      arrive();
+      advance(to);
+    });
+  }
+
+  Duration delay() { return random_.between(Duration(), delay_max_); }
+
+  Rng random_;
+  const Duration delay_max_;
+  const std::string command_;
+  std::deque<Node> nodes_;
+  std::multimap<Time, std::function<void()>> events_;
+  std::map<std::pair<Node*, Node*>, Time> arrives_at_;
+  Time committed_at_{};
+  std::vector<std::string> replies_;
+};
+
+// The larger delays are those of a slow disk, or of a host with too little CPU.
+void expect_no_refusal(const std::string& setup, const std::string& command) {
+  for (const Duration delay_max : {2ms, 20ms, 40ms, 60ms}) {
+    for (std::uint64_t seed = 1; seed <= 2; ++seed) {
+      SCOPED_TRACE(fmt::format("seed {}, delays of up to {} ms", seed, to_milliseconds(delay_max)));
+      Rivals rivals(seed, delay_max, command);
+      rivals.port.ask(rivals.port.open(), setup);
+      std::set<std::string> results;
+      for (const std::string& reply : rivals.run(commands)) {
+        ASSERT_FALSE(reply.starts_with('-')) << reply;
+        ASSERT_TRUE(results.insert(reply).second) << "two clients got " << reply;
+      }
+    }
+  }
+}
+
+TEST(RedisTurns, NoIncrementIsRefused) { expect_no_refusal("set n 0", "incr n\n"); }
+
+// The list is too large for one read, so an attempt can also lose between its reads.
+TEST(RedisTurns, NoPopIsRefused) {
+  std::string pushes;
+  for (std::size_t i = 0; i < 2 * commands; ++i) pushes += fmt::format("rpush q {:0100}\n", i);
+  expect_no_refusal(pushes, "lpop q\n");
+}
+
+}  // namespace
+}  // namespace rift::redis
