@@ -108,10 +108,10 @@ class Rivals {
   std::vector<std::string> replies_;
 };
 
-// The larger delays are those of a slow disk, or of a host with too little CPU.
+// The larger delay is that of a slow disk, or of a host with too little CPU.
 void expect_no_refusal(const std::string& setup, const std::string& command) {
-  for (const Duration delay_max : {2ms, 20ms, 40ms, 60ms}) {
-    for (std::uint64_t seed = 1; seed <= 2; ++seed) {
+  for (const Duration delay_max : {10ms, 60ms}) {
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
       SCOPED_TRACE(fmt::format("seed {}, delays of up to {} ms", seed, to_milliseconds(delay_max)));
       Rivals rivals(seed, delay_max, command);
       rivals.port.ask(rivals.port.open(), setup);
