@@ -1,6 +1,7 @@
 // Nodes that write the same keys conflict, and the faster one would always win. So a queue that has
-// lost twice claims its partition: the queues of all nodes then begin no write until it has
-// finished. The oldest ticket goes first. Claims only help progress, so they may be lost.
+// lost two attempts, or one slow attempt, claims its partition: the queues of all nodes then begin
+// no write until it has finished. The oldest ticket goes first. Claims only help progress, so they
+// may be lost.
 #pragma once
 
 #include <map>

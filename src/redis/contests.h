@@ -1,6 +1,6 @@
 // Finds the keys for which claims (claims.h) are of no use. Claims pause only the Redis port, so a
 // job keeps losing against a writer that uses gRPC. Such a job must not hold up the others: CpQueue
-// runs it apart from them, and claims nothing for it.
+// runs it apart from them, and claims for it only to recheck that verdict.
 #pragma once
 
 #include <algorithm>
@@ -27,10 +27,20 @@ class Contests {
     }
   }
   void end_turn() { seen_.clear(); }
-  // The keys of the job become contested again only after a new series of losses.
-  void forget(const Job& job) {
-    for (const Bytes& key : job.keys) contested_until_.erase(key);
-    seen_.clear();
+
+  // A job also loses to older claims, and to txns that were under way when its claim arrived. So a
+  // verdict may be wrong. Returns true if the next attempt may claim, to find that out.
+  bool take_recheck(Time now) {
+    if (now < next_recheck_at_) return false;
+    if (++rechecks_ % rechecks_in_a_row == 0) next_recheck_at_ = now + recheck_pause;
+    return true;
+  }
+  void note_win_with_claim(const Snapshot& snapshot) {
+    for (const auto& [key, item] : snapshot.items()) {
+      if (contested_until_.erase(key) == 0) continue;
+      rechecks_ = 0;
+      next_recheck_at_ = {};
+    }
   }
 
   // Jobs without a contested key.
@@ -49,6 +59,8 @@ class Contests {
   static constexpr int changes_to_contest = 2;
   static constexpr Duration contest_lifetime = std::chrono::seconds(30);
   static constexpr std::size_t contested_max = 1024;
+  static constexpr std::uint64_t rechecks_in_a_row = 4;
+  static constexpr Duration recheck_pause = std::chrono::seconds(1);
   struct Seen {
     Revision revision{};
     int changes = 0;
@@ -57,6 +69,8 @@ class Contests {
   std::map<Bytes, Seen> seen_;  // by the last attempt that lost
   std::map<Bytes, Time> contested_until_;
   Time other_job_at_ = Time::min();
+  std::uint64_t rechecks_ = 0;
+  Time next_recheck_at_{};
 };
 
 }  // namespace rift::redis

@@ -18,7 +18,8 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
 constexpr int conflicts_before_claim = 2;
 constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
-// A claim must outlast the attempts of the nodes with older claims, and then that of its own node.
+// A claim should outlast the attempts of the nodes with older claims, and then that of its own
+// node. Claims::duration_max limits that.
 constexpr int claimed_attempts = 4;
 // Nodes of earlier releases make no claims. So after this many txns in a row, a queue rests for the
 // time of a few, and they get their turn.
@@ -277,19 +278,14 @@ void CpQueue::on_conflict(Group& group) {
   put_back(group, refusal);
 }
 
-// Returns true if the group has jobs for which claims are of no use. That verdict may be wrong: a
-// job also loses to older claims. So before a job's time is over, the queue drops the verdict once,
-// and claims again until the job wins or the verdict returns.
+// Returns true if the group has jobs for which claims are of no use. That verdict may be wrong, so
+// the queue checks it before the time of such a job is over.
 bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
   const Time now = store_.now().steady;
   const Duration pause = std::min(loser_pause_attempts * (now - group_began_), loser_pause_max);
   const Job& oldest = group.jobs.front();
-  if (oldest.hold.keeps_losing && oldest.deadline - now < txn_budget_min && !oldest.hold.has_made_last_claim) {
-    for (Job& job : group.jobs) {
-      job.hold.has_made_last_claim = true;
-      contests_.forget(job);
-    }
-    conflicts_ = conflicts_before_claim;
+  if (oldest.hold.keeps_losing && oldest.deadline - now < txn_budget_min && contests_.take_recheck(now)) {
+    conflicts_ = std::max(conflicts_, conflicts_before_claim);
     return false;
   }
   for (Job& job : group.jobs) {
@@ -350,6 +346,7 @@ void CpQueue::finish(Group& group, Revision revision) {
     for (const Bytes& key : closed.last.awaited) waiters_.note_checked(key, revision);
   }
   waiters_.finish(std::move(closed.last.served));
+  if (conflicts_ >= conflicts_before_claim) contests_.note_win_with_claim(closed.snapshot);
   for (std::size_t i = 0; i < closed.jobs.size(); ++i) {
     JobRun& result = closed.last.results[i];
     result.must_wait ? waiters_.add(std::move(closed.jobs[i]), std::move(result.effects), revision)

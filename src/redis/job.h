@@ -58,7 +58,6 @@ struct Job {
     bool runs_alone = false;
     bool has_more_time = false;
     bool keeps_losing = false;  // see Contests; it shares no group with other jobs
-    bool has_made_last_claim = false;
   } hold{};
 
   void add(Invocation invocation);

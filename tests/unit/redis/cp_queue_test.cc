@@ -276,15 +276,26 @@ TEST_F(RedisOnCp, AClaimFromAFarNodeOutlastsTheNextAttempt) {
   EXPECT_EQ(now.steady - begun, 8 * one_way) << "two attempts, each with a read and a txn";
 }
 
-TEST_F(RedisOnCp, ACommandThatLosesToAGrpcWriterClaimsOnlyTwoShortSeriesOfAttempts) {
+TEST_F(RedisOnCp, AStreamOfCommandsThatLoseToAGrpcWriterHoldsUpNoOtherKey) {
+  const auto delay = std::chrono::milliseconds(10);
+  const Time end = now.steady + 3 * command_budget;
+  int steps = 0;
+  int served = 0;
+  send(b, "incr other\n");
   intercept = [&](const Request& request) {
-    now.steady += std::chrono::milliseconds(5);
+    now.steady += delay;
     if (request.op) write_behind_its_back("n", "7");
+    if (now.steady > end) return std::nullopt;
+    if (++steps % 6 == 0) send(open(), "incr n\n");
+    if (const std::string reply = read(b); !reply.empty()) {
+      EXPECT_EQ(reply, ":" + std::to_string(++served) + "\r\n");
+      send(b, "incr other\n");
+    }
     return std::nullopt;
   };
-  EXPECT_THAT(ask(a, "incr n"), StartsWith("-REFUSED"));
-  EXPECT_GT(txns(), 200U);
-  EXPECT_EQ(published.size(), 8U) << "each series has three claims and an end";
+  run(4 * command_budget);
+  EXPECT_GT(served, 200) << "of 450 without the losers";
+  EXPECT_LT(published.size(), 50U) << "a few claims each second";
 }
 
 TEST_F(RedisOnCp, ABlockedPopGetsALaterElementUnlessItsClientHasGone) {

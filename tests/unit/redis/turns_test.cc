@@ -1,4 +1,5 @@
-// Several nodes compete for one key. Each must get its turns, however slow the cluster is.
+// Several nodes compete for one key. Each must get its turns, also on a slow cluster.
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <set>
@@ -29,13 +30,14 @@ class Rivals {
     }
   }
 
-  // Returns the first `count` replies.
+  // Runs until there are `count` replies, and every node has given a tenth of that number.
   std::vector<std::string> run(std::size_t count) {
     for (Node& node : nodes_) {
       for (const SessionId client : node.clients) node.gateway.session(client).receive(command_);
       advance(node);
     }
-    while (replies_.size() < count) {
+    const auto lags = [count](const Node& node) { return node.replies < count / 10; };
+    while (replies_.size() < count || std::ranges::any_of(nodes_, lags)) {
       auto event = events_.extract(events_.begin());
       port.now = {event.key(), WallTime(std::chrono::floor<WallTime::duration>(event.key().time_since_epoch()))};
       event.mapped()();
@@ -50,6 +52,7 @@ class Rivals {
     Node(NodeId id, std::uint64_t seed) : gateway(id, seed) {}
     Gateway gateway;
     std::array<SessionId, 2> clients{};
+    std::size_t replies = 0;
     Time wake_at{};
   };
 
@@ -63,6 +66,7 @@ class Rivals {
       std::string reply = node.gateway.session(client).take_output();
       if (reply.empty()) continue;
       replies_.push_back(std::move(reply));
+      ++node.replies;
       node.gateway.session(client).receive(command_);
       events_.emplace(port.now.steady, [this, &node] { advance(node); });
     }
