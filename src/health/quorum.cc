@@ -111,9 +111,11 @@ bool awaits_quorum(const Survey& survey, const Group& group, NodeId node) {
 std::string why_hints_are_stuck(const Survey& survey, const Group& group, NodeId node) {
   for (const auto& [holder, replica] : group.replicas) {
     const bool is_isolated = survey.status(holder)->reachable.size() < 2;
-    if (!is_isolated && !survey.are_connected(holder, node) &&
-        std::ranges::count(replica.debts, node, &PendingHints::target) > 0)
+    if (is_isolated || survey.are_connected(holder, node)) continue;
+    if (std::ranges::count(replica.debts, node, &PendingHints::target) > 0)
       return fmt::format("is not connected to {}, which holds hints for it", to_string(holder));
+    if (group.replicas.at(node).counters.asks_for_resync(holder))
+      return fmt::format("is not connected to {}, from which it needs a resync", to_string(holder));
   }
   return {};
 }

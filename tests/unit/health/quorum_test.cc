@@ -131,6 +131,17 @@ TEST(CaughtUp, NeedsTheHintsOfNodesThatAreNotConnectedYet) {
   EXPECT_TRUE(obstacles_to_count(cluster.survey(), n1).empty());
 }
 
+TEST(CaughtUp, WaitsForTheLinkToTheSourceOfAResync) {
+  Reported cluster(Mode::ap);
+  cluster.replica(n3).counters.set_asks_for_resync(n1);
+  cluster.cut(n1, n3);
+  const std::vector<Obstacle> obstacles = obstacles_to_count(cluster.survey(), n3);
+  ASSERT_EQ(obstacles.size(), 1U);
+  EXPECT_EQ(obstacles[0].why, "n3 is not connected to n1, from which it needs a resync");
+  cluster.isolate(n1);
+  EXPECT_TRUE(obstacles_to_count(cluster.survey(), n3).empty());
+}
+
 TEST(CaughtUp, SkipsAGroupOnlyIfTheNodeItselfKnowsNoLeader) {
   Reported cluster(Mode::cp);
   cluster.kill(n1);
