@@ -101,9 +101,13 @@ void note_remaining_outages(Output& output, const ClusterChoice& cluster) {
     output.note("{0} remains: {1}; heal it with: rift net heal {0}{2}", cut["cut"].text(), cut["groups"].text(),
                 cluster.flag());
   }
-  for (const Json& node : status["nodes"].elements()) {
-    const std::string remedy = restart_command_from_status(node, cluster);
-    if (!remedy.empty() && !is_known_to_be_no_member(cluster, node["node"].text()))
+  const auto remedy_for = [&](const Json& node) { return restart_command_from_status(node, cluster); };
+  const auto& nodes = status["nodes"].elements();
+  if (std::ranges::all_of(nodes, [&](const Json& node) { return remedy_for(node).empty(); })) return;
+  const auto members = member_names(cluster);  // a removed node need not come back
+  for (const Json& node : nodes) {
+    const std::string remedy = remedy_for(node);
+    if (!remedy.empty() && (!members || members->contains(node["node"].text())))
       output.note("{} is still {}; to bring it back: {}", node["node"].text(), node["state"].text(), remedy);
   }
 }

@@ -115,11 +115,12 @@ Unconnected await_reconnection(const ClusterChoice& cluster) {
       deadline, ask, [](const Pairs& found) { return found.empty(); }, progress);
 }
 
-bool is_known_to_be_no_member(const ClusterChoice& cluster, const std::string& node) {
-  const auto running = running_nodes(cluster);
-  if (!running) return false;
-  const auto map = admin::Members(running->endpoints).catalog();
-  return map && std::ranges::none_of(map->members, [&](const auto& member) { return to_string(member.first) == node; });
+Result<std::set<std::string>> member_names(const ClusterChoice& cluster) {
+  const admin::Members members(await_fresh_view(TRY(running_nodes(cluster)).endpoints));
+  const topology::Catalog map = TRY(members.catalog());
+  std::set<std::string> names;
+  for (const auto& [node, member] : map.members) names.insert(to_string(node));
+  return names;
 }
 
 std::string reconnection_help() {

@@ -3,6 +3,7 @@
 // Main thread only.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,8 +28,8 @@ using Unconnected = Result<std::vector<NodePair>>;
 Unconnected await_reconnection(const ClusterChoice& cluster);
 std::string reconnection_help();
 
-// Whether a running node's cluster map lacks `node`, for example after its removal.
-bool is_known_to_be_no_member(const ClusterChoice& cluster, const std::string& node);
+// According to the newest cluster map of the running nodes.
+Result<std::set<std::string>> member_names(const ClusterChoice& cluster);
 
 // These do nothing if all nodes have reconnected.
 void set_unconnected(Json& document, const Unconnected& pairs);
