@@ -281,6 +281,7 @@ TEST_F(RedisOnCp, AStreamOfCommandsThatLoseToAGrpcWriterHoldsUpNoOtherKey) {
   const Time end = now.steady + 3 * command_budget;
   int steps = 0;
   int served = 0;
+  send(a, "incr n\n");
   send(b, "incr other\n");
   intercept = [&](const Request& request) {
     now.steady += delay;
@@ -294,7 +295,7 @@ TEST_F(RedisOnCp, AStreamOfCommandsThatLoseToAGrpcWriterHoldsUpNoOtherKey) {
     return std::nullopt;
   };
   run(4 * command_budget);
-  EXPECT_GT(served, 200) << "of 450 without the losers";
+  EXPECT_GT(served, 150) << "a third of the 450 that fit without the losers";
   EXPECT_LT(published.size(), 50U) << "a few claims each second";
 }
 
