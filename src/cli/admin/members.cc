@@ -169,7 +169,7 @@ void add_members_target(Command& command, MembersTarget& options) {
 }
 
 Result<Members> members_of(const MembersTarget& options) {
-  return Members(TRY(endpoints_of(options.target)), TRY(parse_duration(options.limit)));
+  return Members(TRY(admin_endpoints(options.target)), TRY(parse_duration(options.limit)));
 }
 
 Json member_list_json(std::string_view verb, const topology::Catalog& catalog) {

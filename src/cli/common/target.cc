@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdlib>
 #include <map>
@@ -195,6 +196,12 @@ Result<std::vector<std::string>> endpoints_of(const Target& target) {
   std::string pin = TRY(pin_of(target));
   if (!pin.empty()) return std::vector{std::move(pin)};
   return all_endpoints(target);
+}
+
+Result<std::vector<std::string>> admin_endpoints(const Target& target) {
+  std::vector<std::string> endpoints = TRY(endpoints_of(target));
+  if (endpoints.size() > 1) std::ranges::rotate(endpoints, std::ranges::find_if_not(endpoints, is_unready));
+  return endpoints;
 }
 
 Result<std::unique_ptr<Client>> connect(const Target& target) {
