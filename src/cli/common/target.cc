@@ -200,7 +200,8 @@ Result<std::vector<std::string>> endpoints_of(const Target& target) {
 
 Result<std::vector<std::string>> admin_endpoints(const Target& target) {
   std::vector<std::string> endpoints = TRY(endpoints_of(target));
-  if (endpoints.size() > 1) std::ranges::rotate(endpoints, std::ranges::find_if_not(endpoints, is_unready));
+  if (endpoints.size() > 1)
+    std::rotate(endpoints.begin(), std::ranges::find_if_not(endpoints, is_unready), endpoints.end());
   return endpoints;
 }
 
