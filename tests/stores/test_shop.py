@@ -14,7 +14,8 @@ SLOW_REPLIES = '{at = "1s", for = "9s", delay = "all > c", by = "200ms", jitter 
 FAULTS = {
     # Without its standbys, the primary holds every commit.
     "retry": '{at = "3s", for = "3s", pause = "follower, follower"}, {at = "5s", for = "1s", reset = "c / all"}',
-    # n3 must lag far more than a customer pauses. Requests at its shop get stuck meanwhile, and each heal frees their threads.
+    # n3 must lag far longer than a customer waits between two orders.
+    # The delay also blocks the threads of the shop beside n3. Each heal frees them.
     "standby": '{at = "1s", for = "3s", delay = "rest > n3", by = "1500ms", repeat = {times = 3, every = "5s"}}',
     "crash": SLOW_REPLIES + ', {at = "3s", for = "1s", kill = "shop", repeat = {times = 2, every = "6s"}}',
 }

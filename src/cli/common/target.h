@@ -46,7 +46,8 @@ Result<std::vector<NodeId>> nodes_named(const std::string& name, const topology:
 // The node of --via alone, or else all that are named. Errors: invalid; unreachable, if none are
 // named and the local cluster is down.
 Result<std::vector<std::string>> endpoints_of(const Target& target);
-// The same, but those at the front that are not ready go last: the members ignore a removed node.
+// The same list, but it does not begin with a node that says it is not ready. Such a node may have
+// been removed, and the members would then ignore what it forwards.
 Result<std::vector<std::string>> admin_endpoints(const Target& target);
 Result<std::unique_ptr<Client>> connect(const Target& target);
 // The same, but a terminal shows what it is waiting for.

@@ -276,7 +276,7 @@ TEST_F(RedisOnCp, AClaimFromAFarNodeOutlastsTheNextAttempt) {
   EXPECT_EQ(now.steady - begun, 8 * one_way) << "two attempts, each with a read and a txn";
 }
 
-TEST_F(RedisOnCp, AStreamOfCommandsThatLoseToAGrpcWriterHoldsUpNoOtherKey) {
+TEST_F(RedisOnCp, AStreamOfCommandsThatLoseToAGrpcWriterStarvesNoOtherKey) {
   const auto delay = std::chrono::milliseconds(10);
   const Time end = now.steady + 3 * command_budget;
   int steps = 0;
