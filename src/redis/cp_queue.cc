@@ -16,10 +16,12 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 // A txn that runs out of time is unknown for its whole group. So it gets this long, even if the
 // oldest job has less left.
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
+// A queue ignores older claims once its oldest job has less time left. Its attempt then spoils that
+// of another node, so this is only the time of one slow attempt.
+constexpr Duration last_attempt_time = std::chrono::milliseconds(750);
 constexpr int conflicts_before_claim = 2;
 constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
-// A claim should outlast the attempts of the nodes with older claims, and then that of its own
-// node. Claims::duration_max limits that.
+// A claim should outlast the attempts that are under way, and then that of its own node.
 constexpr int claimed_attempts = 4;
 // Nodes of earlier releases make no claims. So after this many txns in a row, a queue rests for the
 // time of a few, and they get their turn.
@@ -89,7 +91,7 @@ bool CpQueue::must_yield() {
   const auto is_held = [&](std::uint64_t ticket) { return free_at(ticket) > store_.now().steady; };
   if (!options_.takes_writes || !is_held(UINT64_MAX)) return false;
   if (claimed_.ticket == 0) claimed_.ticket = new_ticket(shared_);
-  return is_held(claimed_.ticket) && store_.now().steady + txn_budget_min < waiting_.front().deadline;
+  return is_held(claimed_.ticket) && store_.now().steady + last_attempt_time < waiting_.front().deadline;
 }
 
 Time CpQueue::next_wake() const {
@@ -102,7 +104,10 @@ void CpQueue::advance() {
   while (open_.empty()) {
     for (Job& probe : waiters_.advance()) add(std::move(probe));
     ready_ = holds_.sort(waiting_);
-    if (is_resting_ || ready_ == 0 || must_yield()) return;
+    if (is_resting_ || ready_ == 0) return;
+    // The turns of several nodes outlast a claim, and the queue must not lose its place meanwhile.
+    if (store_.now().steady >= claimed_.renew_at) claim(claimed_.duration);
+    if (must_yield()) return;
     std::vector<Job> jobs = take_group();
     may_overlap_ = !options_.spans && holds_.is_idle() && run_alone_ == 0 && std::ranges::none_of(jobs, &Job::reads);
     group_began_ = store_.now().steady;
@@ -386,6 +391,8 @@ void CpQueue::put_back(Group& group, const Reply& to_the_late) {
 
 void CpQueue::claim(Duration duration) {
   if (claimed_.ticket == 0) claimed_.ticket = new_ticket(shared_);
+  claimed_.duration = std::min(duration, Claims::duration_max);
+  claimed_.renew_at = duration > Duration::zero() ? store_.now().steady + claimed_.duration / 4 : Time::max();
   for (const PartitionId partition : claimed_.partitions)
     shared_.published.push_back(shared_.claims.claim(partition, claimed_.ticket, duration, store_.now().steady));
 }

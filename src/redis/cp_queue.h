@@ -107,6 +107,8 @@ class CpQueue {
   struct Claimed {
     std::uint64_t ticket = 0;  // see Claims; 0: none
     std::set<PartitionId> partitions;
+    Duration duration = Duration::zero();
+    Time renew_at = Time::max();
   } claimed_;
   // Of the last txn with this home; zero before the first one, and after its window has expired.
   std::map<PartitionId, OpId> ops_;

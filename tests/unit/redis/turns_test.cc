@@ -16,14 +16,20 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t commands = 300;
 
-// Three gateways share the store of a Port. The first is on the leader, so it is the fastest.
+// A message between nodes takes a time between the two delays, and a commit twice as long.
+struct Layout {
+  std::uint32_t nodes;
+  Duration delay_min;
+  Duration delay_max;
+};
+
+// Several gateways share the store of a Port. The first is on the leader, so it is the fastest.
 // Each has two clients, which repeat one command.
 class Rivals {
  public:
-  // A message between nodes takes up to `delay_max`, and a commit up to twice as long.
-  Rivals(std::uint64_t seed, Duration delay_max, std::string command)
-      : random_(seed), delay_max_(delay_max), command_(std::move(command)) {
-    for (std::uint32_t id = 1; id <= 3; ++id) {
+  Rivals(std::uint64_t seed, Layout layout, std::string command)
+      : random_(seed), layout_(layout), command_(std::move(command)) {
+    for (std::uint32_t id = 1; id <= layout.nodes; ++id) {
       Node& node = nodes_.emplace_back(NodeId(id), random_.next());
       node.gateway.on_map(Port::map(), {}, true);
       for (SessionId& client : node.clients) client = node.gateway.open();
@@ -100,10 +106,10 @@ class Rivals {
     });
   }
 
-  Duration delay() { return random_.between(Duration(), delay_max_); }
+  Duration delay() { return random_.between(layout_.delay_min, layout_.delay_max); }
 
   Rng random_;
-  const Duration delay_max_;
+  const Layout layout_;
   const std::string command_;
   std::deque<Node> nodes_;
   std::multimap<Time, std::function<void()>> events_;
@@ -112,12 +118,14 @@ class Rivals {
   std::vector<std::string> replies_;
 };
 
-// The larger delay is that of a slow disk, or of a host with too little CPU.
+// The larger delays are those of a slow disk, of a host with too little CPU, or of distant nodes.
+// In the last layout, one turn of every node takes about two of a command's three seconds.
 void expect_no_refusal(const std::string& setup, const std::string& command) {
-  for (const Duration delay_max : {10ms, 60ms}) {
+  for (const Layout layout : {Layout{3, 0ms, 10ms}, Layout{3, 0ms, 60ms}, Layout{5, 54ms, 60ms}}) {
     for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-      SCOPED_TRACE(fmt::format("seed {}, delays of up to {} ms", seed, to_milliseconds(delay_max)));
-      Rivals rivals(seed, delay_max, command);
+      SCOPED_TRACE(
+          fmt::format("seed {}, {} nodes, up to {} ms", seed, layout.nodes, to_milliseconds(layout.delay_max)));
+      Rivals rivals(seed, layout, command);
       rivals.port.ask(rivals.port.open(), setup);
       std::set<std::string> results;
       for (const std::string& reply : rivals.run(commands)) {
