@@ -166,13 +166,15 @@ def test_a_first_endpoint_with_an_old_map_misleads_no_command() -> None:
 
 
 def test_a_command_right_after_a_removal_avoids_the_removed_node() -> None:
-    with cluster_up("--nodes 5") as cluster:
+    with cluster_up("--nodes 6") as cluster:
         rift = cluster.rift
-        rift("members remove n5")
+        rift("members remove n6")
         rift("members remove n1")
-        rift(f"members add {cluster.by_name['n5']['listen']}")
-        rift("cluster kill n5")
-        assert "n5 is still" in rift.attempt("net heal").stderr, "the map of n1 lacks it"
+        rift("cluster kill n1")  # the first endpoint is dead, and the second one is removed
+        rift("members remove n2")
+        rift(f"members add {cluster.by_name['n6']['listen']}")
+        rift("cluster kill n6")
+        assert "n6 is still" in rift.attempt("net heal").stderr, "the map of n2 lacks it"
 
 
 def test_a_recovery_and_the_end_of_a_removal_avoid_a_member_that_is_cut_off() -> None:

@@ -36,6 +36,11 @@ bool is_unready(const std::string& endpoint) {
   return reply && !reply->status.ready;
 }
 
+bool is_ready(const std::string& endpoint) {
+  const auto reply = AdminClient(endpoint, endpoint_call_limit).status();
+  return reply && reply->status.ready;
+}
+
 // Ignores --via.
 Result<std::vector<std::string>> all_endpoints(const Target& target) {
   for (const std::string& endpoint : target.endpoints) TRY(check_endpoint(endpoint));
@@ -200,8 +205,7 @@ Result<std::vector<std::string>> endpoints_of(const Target& target) {
 
 Result<std::vector<std::string>> admin_endpoints(const Target& target) {
   std::vector<std::string> endpoints = TRY(endpoints_of(target));
-  if (endpoints.size() > 1)
-    std::rotate(endpoints.begin(), std::ranges::find_if_not(endpoints, is_unready), endpoints.end());
+  if (endpoints.size() > 1) std::rotate(endpoints.begin(), std::ranges::find_if(endpoints, is_ready), endpoints.end());
   return endpoints;
 }
 

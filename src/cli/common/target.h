@@ -46,7 +46,7 @@ Result<std::vector<NodeId>> nodes_named(const std::string& name, const topology:
 // The node of --via alone, or else all that are named. Errors: invalid; unreachable, if none are
 // named and the local cluster is down.
 Result<std::vector<std::string>> endpoints_of(const Target& target);
-// The same list, but it does not begin with a node that says it is not ready. Such a node may have
+// The same list, beginning with the first node that is ready. A node that is not ready may have
 // been removed, and the members would then ignore what it forwards.
 Result<std::vector<std::string>> admin_endpoints(const Target& target);
 Result<std::unique_ptr<Client>> connect(const Target& target);

@@ -116,10 +116,10 @@ Unconnected await_reconnection(const ClusterChoice& cluster) {
 }
 
 Result<std::set<std::string>> member_names(const ClusterChoice& cluster) {
-  const admin::Members members(await_fresh_view(TRY(running_nodes(cluster)).endpoints));
-  const topology::Catalog map = TRY(members.catalog());
+  const admin::Members members(TRY(running_nodes(cluster)).endpoints);
+  const admin::Survey survey = TRY(members.survey());
   std::set<std::string> names;
-  for (const auto& [node, member] : map.members) names.insert(to_string(node));
+  for (const auto& [node, member] : survey.catalog.members) names.insert(to_string(node));
   return names;
 }
 
