@@ -209,5 +209,22 @@ TEST(Failover, LeadershipStaysInItsRegion) {
   }
 }
 
+TEST(Failover, APlannedStopKeepsLeadershipInItsRegion) {
+  Cluster::Options options;
+  options.nodes = 6;
+  options.network.geography = fault::three_continents(6);
+  Bank bank(1, {.name = "bank", .copies = 5, .leader_region = "us"}, options);
+  for (int stops = 0; stops < 2; ++stops) {  // each node of the region once
+    SimNode& node = bank.cluster.node(bank.leader);
+    node.executor().post([&] { node.stop_cleanly([] {}); });
+    ASSERT_TRUE(bank.cluster.wait([&] { return bank.is_replaced(); }, 3s));
+    bank.leader = *bank.cluster.leader_of("bank");
+    ASSERT_EQ(options.network.geography.region_of(bank.leader), "us");
+    ASSERT_TRUE(bank.cluster.wait([&] { return !node.is_up(); }, 10s));
+    MUST(node.start());
+    bank.world.run_for(3s);
+  }
+}
+
 }  // namespace
 }  // namespace rift::chaos::sim::failover_test

@@ -276,6 +276,22 @@ TEST_F(RedisOnCp, AClaimFromAFarNodeOutlastsTheNextAttempt) {
   EXPECT_EQ(now.steady - begun, 8 * one_way) << "two attempts, each with a read and a txn";
 }
 
+// Three claims in a row are in vain, as they are behind the older claims of three other nodes.
+TEST_F(RedisOnCp, ACommandThatSeemsToLoseToAGrpcWriterClaimsSeveralTimesMore) {
+  const Time second_half = now.steady + command_budget / 2;
+  Claims at_leader;
+  int late_claims = 0;
+  intercept = [&](const Request& request) {
+    now.steady += std::chrono::milliseconds(10);
+    for (const Publication& claim : std::exchange(published, {})) at_leader.receive(claim.message, now.steady);
+    const bool is_claimed = at_leader.free_at(request.partition, UINT64_MAX) > now.steady;
+    if (request.op && is_claimed && now.steady > second_half) ++late_claims;
+    if (request.op && late_claims <= 3) write_behind_its_back("n", "7");
+    return std::nullopt;
+  };
+  EXPECT_EQ(ask(a, "incr n", command_budget), ":8");
+}
+
 TEST_F(RedisOnCp, AStreamOfCommandsThatLoseToAGrpcWriterStarvesNoOtherKey) {
   const auto delay = std::chrono::milliseconds(10);
   const Time end = now.steady + 3 * command_budget;
