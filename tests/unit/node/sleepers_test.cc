@@ -196,8 +196,10 @@ TEST_P(IdleGroup, StopsItsTtlsOnlyWhileItHasNoLeader) {
   Request put = kit::put("lease", "v");
   put.operands.ensure().ttl = 4s;
   ASSERT_EQ(call(put).outcome, Outcome::done);
-  const Duration led = random.between(Duration(1s), Duration(2s));
+  // Log time gets an entry at each whole second. The followers sleep for most of the next one.
+  const Duration led = 1900ms - seat(leader).executor.now().steady.time_since_epoch() % 1s;
   pass(led);
+  EXPECT_EQ(counter(NodeCounter::sleeping_replicas, follower()), sleeps ? 2U : 0U);
   const auto revision = [&] { return replica(follower()).counters.at(Counter::revision); };
   const std::uint64_t before = revision();
   mute(leader);
