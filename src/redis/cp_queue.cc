@@ -16,8 +16,8 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 // A txn that runs out of time is unknown for its whole group. So it gets this long, even if the
 // oldest job has less left.
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
-// A queue ignores older claims once its oldest job has less time left. Its attempt then spoils that
-// of another node, so this is only the time of one slow attempt.
+// A queue stops yielding this long before its oldest job's deadline. It may then spoil another
+// node's turn, so the time is just enough for one slow attempt.
 constexpr Duration last_attempt_time = std::chrono::milliseconds(750);
 constexpr int conflicts_before_claim = 2;
 constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);

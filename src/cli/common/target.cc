@@ -30,15 +30,13 @@ constexpr auto endpoint_call_limit = std::chrono::milliseconds(1500);
 constexpr auto pinned_patience = std::chrono::milliseconds(1500);
 static_assert(pinned_patience > limits::election_timeout_max);
 
-// A removed node still answers, but its cluster map never changes again.
-bool is_unready(const std::string& endpoint) {
-  const auto reply = AdminClient(endpoint, endpoint_call_limit).status();
-  return reply && !reply->status.ready;
-}
+// A removed node is unready: it still answers, but its cluster map never changes again.
+enum class Readiness { ready, unready, silent };
 
-bool is_ready(const std::string& endpoint) {
+Readiness readiness_of(const std::string& endpoint) {
   const auto reply = AdminClient(endpoint, endpoint_call_limit).status();
-  return reply && reply->status.ready;
+  if (!reply) return Readiness::silent;
+  return reply->status.ready ? Readiness::ready : Readiness::unready;
 }
 
 // Ignores --via.
@@ -205,7 +203,8 @@ Result<std::vector<std::string>> endpoints_of(const Target& target) {
 
 Result<std::vector<std::string>> admin_endpoints(const Target& target) {
   std::vector<std::string> endpoints = TRY(endpoints_of(target));
-  if (endpoints.size() > 1) std::rotate(endpoints.begin(), std::ranges::find_if(endpoints, is_ready), endpoints.end());
+  if (endpoints.size() > 1)
+    std::rotate(endpoints.begin(), std::ranges::find(endpoints, Readiness::ready, readiness_of), endpoints.end());
   return endpoints;
 }
 
@@ -254,7 +253,7 @@ Result<std::string> admin_endpoint(const Target& target) {
     AdminClient admin(endpoint, endpoint == endpoints.back() ? endpoint_call_limit : std::chrono::milliseconds(50));
     const auto reached = admin.wait_until_reachable(reach_limit);
     if (reached) {
-      if (endpoints.size() == 1 || !is_unready(endpoint)) return endpoint;
+      if (endpoints.size() == 1 || readiness_of(endpoint) != Readiness::unready) return endpoint;
       first_unready = first_unready.value_or(endpoint);
       continue;
     }
