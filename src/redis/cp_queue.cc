@@ -16,17 +16,10 @@ constexpr std::size_t group_bytes_soft = 256 * limits::kibi;
 // A txn that runs out of time is unknown for its whole group. So it gets this long, even if the
 // oldest job has less left.
 constexpr Duration txn_budget_min = std::chrono::milliseconds(1500);
-// A queue stops yielding this long before its oldest job's deadline. It may then spoil another
-// node's turn, so the time is just enough for one slow attempt.
-constexpr Duration last_attempt_time = std::chrono::milliseconds(750);
 constexpr int conflicts_before_claim = 2;
 constexpr Duration claim_per_conflict = std::chrono::milliseconds(50);
 // A claim should outlast the attempts that are under way, and then that of its own node.
 constexpr int claimed_attempts = 4;
-// Nodes of earlier releases make no claims. So after this many txns in a row, a queue rests for the
-// time of a few, and they get their turn.
-constexpr int streak_max = 24;
-constexpr int rest_txns = 3;
 // While other jobs come, one that keeps losing waits for this many times its last attempt.
 constexpr int loser_pause_attempts = 9;
 constexpr Duration loser_pause_max = std::chrono::seconds(1);
@@ -44,6 +37,12 @@ struct Footprint {
   std::size_t operations() const { return read.size() + written.size(); }
 };
 
+Reply conflict_refusal() {
+  return Reply::error(
+      "REFUSED nothing was changed: the command repeatedly conflicted with writes to the same keys through other "
+      "nodes");
+}
+
 Request request_to(const CpQueue::Options& options) {
   Request request;
   request.keyspace = options.keyspace;
@@ -54,12 +53,6 @@ Request request_to(const CpQueue::Options& options) {
 bool uses_several_partitions(Draft& draft) {
   const auto partition = [&](const auto& entry) { return draft.snapshot().partition_of(entry.first); };
   return std::ranges::adjacent_find(draft.entries(), std::not_equal_to(), partition) != draft.entries().end();
-}
-
-std::uint64_t new_ticket(Shared& shared) {
-  constexpr std::uint64_t per_millisecond = 1U << 16U;
-  const auto now = static_cast<std::uint64_t>(shared.store.now().wall.time_since_epoch().count());
-  return now * per_millisecond + 1 + shared.random.below(per_millisecond);
 }
 
 }  // namespace
@@ -78,26 +71,10 @@ void CpQueue::add(Job job) {
   waiting_.push_back(std::move(job));
 }
 
-Time CpQueue::free_at(std::uint64_t ticket) const {
-  if (!options_.spans) return shared_.claims.free_at(options_.partition, ticket);
-  Time last{};
-  for (const topology::Partition& each : keyspace_->partitions)
-    last = std::max(last, shared_.claims.free_at(each.id, ticket));
-  return last;
-}
-
-// A queue takes its ticket when it first yields, so later claims do not hold it up.
-bool CpQueue::must_yield() {
-  const auto is_held = [&](std::uint64_t ticket) { return free_at(ticket) > store_.now().steady; };
-  if (!options_.takes_writes || !is_held(UINT64_MAX)) return false;
-  if (claimed_.ticket == 0) claimed_.ticket = new_ticket(shared_);
-  return is_held(claimed_.ticket) && store_.now().steady + last_attempt_time < waiting_.front().deadline;
-}
-
 Time CpQueue::next_wake() const {
   if (!open_.empty()) return Time::max();
   if (waiting_.empty() || is_resting_) return waiters_.next_wake();
-  return std::min({waiters_.next_wake(), holds_.next_wake(), ready_ > 0 ? free_at(claimed_.ticket) : Time::max()});
+  return std::min({waiters_.next_wake(), holds_.next_wake(), ready_ > 0 ? next_wake_while_yielding() : Time::max()});
 }
 
 void CpQueue::advance() {
@@ -111,6 +88,7 @@ void CpQueue::advance() {
     std::vector<Job> jobs = take_group();
     may_overlap_ = !options_.spans && holds_.is_idle() && run_alone_ == 0 && std::ranges::none_of(jobs, &Job::reads);
     group_began_ = store_.now().steady;
+    if (conflicts_ > 0 || claimed_.ticket != 0) competed_until_ = group_began_;
     begin(std::move(jobs));
   }
   // A client may send in parallel only after its first operation was answered. The replicas
@@ -268,9 +246,7 @@ void CpQueue::on_conflict(Group& group) {
   if (group.prefetcher) {
     for (const auto& [key, entry] : group.prefetcher->draft().entries()) likely_keys_.push_back(key);
   }
-  const Reply refusal = Reply::error(
-      "REFUSED nothing was changed: the command repeatedly conflicted with writes to the same keys through other "
-      "nodes");
+  const Reply refusal = conflict_refusal();
   if (conflicts_ >= conflicts_before_claim) contests_.note_loss_despite_claim(group.snapshot, store_.now().steady);
   if (set_losers_aside(group, refusal)) return put_back(group, refusal);
   // Few slow attempts fit into a command's time, so each of them counts twice.
@@ -306,7 +282,8 @@ bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
 void CpQueue::on_refusal(Group& group, const Response& response) {
   may_overlap_ = false;
   likely_keys_.clear();
-  if (response.outcome == Outcome::not_done && may_be_of_one_key(response)) return hold(group, error_of(response));
+  const Reply refusal = has_lost_its_time(group, response) ? conflict_refusal() : error_of(response);
+  if (response.outcome == Outcome::not_done && may_be_of_one_key(response)) return hold(group, refusal);
   const bool is_of_one_job = response.code == Code::too_large || response.code == Code::condition_failed ||
                              response.code == Code::disk_full || response.code == Code::invalid ||
                              (options_.spans && response.code == Code::level_unreachable);
@@ -319,11 +296,11 @@ void CpQueue::on_refusal(Group& group, const Response& response) {
     run_alone_ = std::max<std::size_t>(run_alone_, 1);
     serves_few_ = true;
   } else if (response.outcome == Outcome::unknown || is_final) {
-    return finish_with(group, error_of(response));
+    return finish_with(group, refusal);
   } else if (response.code != Code::dedup_expired) {
     group.jobs.front().deadline = {};  // its time is used up, so put_back() refuses it
   }
-  put_back(group, error_of(response));
+  put_back(group, refusal);
 }
 
 // A script chooses keys as it runs, and a waiter brings its own.
@@ -389,31 +366,12 @@ void CpQueue::put_back(Group& group, const Reply& to_the_late) {
   }
 }
 
-void CpQueue::claim(Duration duration) {
-  if (claimed_.ticket == 0) claimed_.ticket = new_ticket(shared_);
-  claimed_.duration = std::min(duration, Claims::duration_max);
-  claimed_.renew_at = duration > Duration::zero() ? store_.now().steady + claimed_.duration / 4 : Time::max();
-  for (const PartitionId partition : claimed_.partitions)
-    shared_.published.push_back(shared_.claims.claim(partition, claimed_.ticket, duration, store_.now().steady));
-}
-
 void CpQueue::end_turn() {
   if (std::exchange(conflicts_, 0) >= conflicts_before_claim) claim(Duration::zero());
   claimed_ = {};
   contests_.end_turn();
   serves_few_ = false;
   likely_keys_.clear();
-}
-
-void CpQueue::rest_if_due() {
-  const Time now = store_.now().steady;
-  const bool has_gap = group_began_ - streak_.ended > rest_txns * (now - group_began_);
-  if (has_gap || streak_.txns == 0) streak_ = {.began = group_began_};
-  streak_.ended = now;
-  if (++streak_.txns < streak_max) return;
-  is_resting_ = true;
-  store_.call_at(now + (now - streak_.began) / streak_max * rest_txns, [this] { is_resting_ = false; });
-  streak_ = {};
 }
 
 void CpQueue::check_invariants() const {

@@ -56,8 +56,6 @@ class CpQueue {
   std::vector<Job> take_group();
   std::vector<Job> take_plain_group();
   void begin(std::vector<Job> jobs);
-  bool must_yield();
-  Time free_at(std::uint64_t ticket) const;
   Request request_for(const Bytes& key, const Group& group) const;
   void send(Request request, Time deadline, StoreCalls::Done done);
   bool may_be_of_one_key(const Response& refusal) const;
@@ -74,8 +72,14 @@ class CpQueue {
   void finish_with(Group& group, const Reply& reply);
   void put_back(Group& group, const Reply& to_the_late);
   Group close(Group& group);
-  void claim(Duration duration);
   void end_turn();
+
+  // cp_queue_turns.cc
+  Time free_at(std::uint64_t ticket) const;
+  bool must_yield();
+  Time next_wake_while_yielding() const;
+  bool has_lost_its_time(const Group& group, const Response& response) const;
+  void claim(Duration duration);
   void rest_if_due();
 
   // cp_queue_reads.cc
@@ -119,6 +123,7 @@ class CpQueue {
     int txns = 0;
   } streak_;
   Time group_began_{};
+  Time competed_until_{};  // when the queue last began a group after it had yielded or lost
 };
 
 }  // namespace rift::redis

@@ -5,8 +5,9 @@
 #include <set>
 
 #include <fmt/format.h>
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
+#include "redis/limits.h"
 #include "tests/unit/redis/port.h"
 
 namespace rift::redis {
@@ -85,6 +86,8 @@ class Rivals {
   }
 
   void serve(Node& client, const Request& request) {
+    if (!request.op && &client != &nodes_.front() && request.budget < 2 * layout_.delay_min)
+      return time_out(client, request);
     const auto execute = [=, this, &client] {
       carry(nodes_.front(), client,
             [this, &client, response = port.execute(request)] { client.gateway.on_responses({response}, port.now); });
@@ -93,6 +96,13 @@ class Rivals {
       if (!request.op) return execute();
       committed_at_ = std::max(committed_at_, port.now.steady + delay() + delay());
       events_.emplace(committed_at_, execute);
+    });
+  }
+
+  void time_out(Node& client, const Request& request) {
+    events_.emplace(port.now.steady + request.budget, [=, this, &client] {
+      client.gateway.on_responses({refuse(request.id, Code::timeout, "the leader did not respond")}, port.now);
+      advance(client);
     });
   }
 
@@ -143,6 +153,73 @@ TEST(RedisTurns, NoPopIsRefused) {
   std::string pushes;
   for (std::size_t i = 0; i < 2 * commands; ++i) pushes += fmt::format("rpush q {:0100}\n", i);
   expect_no_refusal(pushes, "lpop q\n");
+}
+
+// One turn of every node takes longer than a command may wait. No node has failed, so no refusal
+// may say so.
+TEST(RedisTurns, ARefusalAmongFarNodesNamesTheCompetition) {
+  std::size_t refusals = 0;
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    Rivals rivals(seed, Layout{5, 140ms, 160ms}, "incr n\n");
+    for (const std::string& reply : rivals.run(commands / 3)) {
+      if (!reply.starts_with('-')) continue;
+      ASSERT_THAT(reply, testing::HasSubstr("conflicted with writes to the same keys")) << "seed " << seed;
+      ++refusals;
+    }
+  }
+  EXPECT_GT(refusals, 0U);
+}
+
+// Another node has the oldest ticket, and never ends its turn. Only its claims wake this node.
+struct RedisBehindAStalledNode : testing::Test, Port {
+  void receive_claim() {
+    const PartitionId partition = map()->find("bank")->partitions.front().id;
+    gateway.on_publication(Claims().claim(partition, 1, Claims::duration_max, now.steady), now);
+  }
+
+  // The time in a Port passes only up to its last event.
+  std::string wait(Duration span) {
+    const Time end = now.steady + span;
+    std::string replies = ask(client, "", span);
+    now.steady = end;
+    return replies;
+  }
+
+  const SessionId client = open();
+};
+
+TEST_F(RedisBehindAStalledNode, ACommandGetsItsLastAttempt) {
+  const Time deadline = now.steady + command_budget;
+  intercept = [&](const Request& request) -> std::optional<Response> {
+    if (request.budget < 200ms) return refuse(request.id, Code::timeout, "the leader did not respond");
+    return std::nullopt;
+  };
+  send(client, "incr n\n");
+  for (int i = 0; i < 3; ++i) {
+    receive_claim();
+    ASSERT_EQ(wait(700ms), "");
+  }
+  receive_claim();
+  ASSERT_GT(now.steady + Claims::duration_max, deadline);
+  EXPECT_EQ(wait(1500ms), ":1");
+}
+
+TEST_F(RedisBehindAStalledNode, AWaitingQueueKeepsItsOwnClaim) {
+  intercept = [&](const Request& request) {
+    if (!request.op) return std::nullopt;
+    now.steady += 60ms;
+    keys["n"] = {.value = "7", .revision = Revision(99)};
+    receive_claim();
+    return std::nullopt;
+  };
+  ASSERT_EQ(ask(client, "incr n"), "");
+  ASSERT_EQ(published.size(), 1U) << "the attempt has lost, so the queue claims the partition";
+  Claims at_others;
+  at_others.receive(published.front().message, now.steady);
+  const Duration lasts = at_others.free_at(requests.back().partition, UINT64_MAX) - now.steady;
+  ASSERT_LT(lasts, Claims::duration_max) << "the other node's claim ends later";
+  ASSERT_EQ(wait(lasts - 1ms), "");
+  EXPECT_GT(published.size(), 1U) << "the queue renews its claim before that ends";
 }
 
 }  // namespace
