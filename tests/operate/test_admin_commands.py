@@ -175,6 +175,9 @@ def test_a_command_right_after_a_removal_avoids_the_removed_node() -> None:
         rift(f"members add {cluster.by_name['n6']['listen']}")
         rift("cluster kill n6")
         assert "n6 is still" in rift.attempt("net heal").stderr, "the map of n2 lacks it"
+        for node in ("n3", "n4", "n5"):
+            rift(f"cluster kill {node}")
+        assert "n6 is still" in rift.attempt("net heal").stderr, "only n2 runs, so no node knows the members"
 
 
 def test_a_recovery_and_the_end_of_a_removal_avoid_a_member_that_is_cut_off() -> None:

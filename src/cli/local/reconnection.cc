@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -13,12 +14,14 @@
 #include "cli/common/await_until.h"
 #include "cli/common/fresh_view.h"
 #include "cli/local/supervise.h"
+#include "client/admin.h"
 
 namespace rift::cli {
 namespace {
 
 // No survey begins after this time, but one that has begun runs to its end.
 constexpr auto reconnection_limit = std::chrono::seconds(10);
+constexpr auto map_answer_limit = std::chrono::seconds(1);
 
 using CutLinks = std::set<std::pair<std::string, std::string>>;
 
@@ -116,10 +119,16 @@ Unconnected await_reconnection(const ClusterChoice& cluster) {
 }
 
 Result<std::set<std::string>> member_names(const ClusterChoice& cluster) {
-  const admin::Members members(TRY(running_nodes(cluster)).endpoints);
-  const admin::Survey survey = TRY(members.survey());
+  std::optional<topology::Catalog> newest;
+  for (const RunningNodes running = TRY(running_nodes(cluster)); const std::string& endpoint : running.endpoints) {
+    AdminClient node(endpoint, map_answer_limit);
+    if (!node.healthy().value_or(false)) continue;  // the map of a removed node is outdated
+    auto map = node.catalog();
+    if (map && (!newest || newest->epoch < map->epoch)) newest = std::move(*map);
+  }
+  if (!newest) return rift::fail(Code::not_ready, "no running node is ready");
   std::set<std::string> names;
-  for (const auto& [node, member] : survey.catalog.members) names.insert(to_string(node));
+  for (const auto& [node, member] : newest->members) names.insert(to_string(node));
   return names;
 }
 

@@ -28,7 +28,7 @@ using Unconnected = Result<std::vector<NodePair>>;
 Unconnected await_reconnection(const ClusterChoice& cluster);
 std::string reconnection_help();
 
-// According to the newest cluster map of the running nodes.
+// According to the newest cluster map of the nodes that are ready. Errors: not_ready, if none is.
 Result<std::set<std::string>> member_names(const ClusterChoice& cluster);
 
 // These do nothing if all nodes have reconnected.
