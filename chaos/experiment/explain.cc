@@ -69,8 +69,10 @@ std::string tell_cut(const fault::Where& where) {
   if (shape == fault::Role::each) return "every node is cut off from all others";
   if (shape == fault::Role::ring) return "each node reaches only its neighbours in a ring";
   if (where.is_one_way) return fmt::format("{} does not reach {}", tell_sent(where.groups[0]), tell(where.groups[1]));
-  std::string text = "the network is cut between " + tell(where.groups[0]);
-  for (std::size_t i = 1; i < where.groups.size(); ++i) text += " | " + tell(where.groups[i]);
+  if (where.groups.size() == 2)
+    return fmt::format("a cut separates {} from {}", tell(where.groups[0]), tell(where.groups[1]));
+  std::string text = "a cut separates these sides: " + tell(where.groups[0]);
+  for (std::size_t i = 1; i < where.groups.size(); ++i) text += "; " + tell(where.groups[i]);
   return text;
 }
 

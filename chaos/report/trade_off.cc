@@ -56,6 +56,18 @@ std::string costs_table(const std::vector<StoreCosts>& stores) {
   return terminal(costs);
 }
 
+// A read that lacks a lost item is not stale, so the store that keeps every item can look worse.
+std::string note_on_merging(const std::vector<StoreCosts>& stores) {
+  const auto merges = [](const StoreCosts& it) { return !it.row.measured.merge.empty(); };
+  const auto has_lost = [&](const StoreCosts& it) { return !merges(it) && it.toll && it.toll->to_partition > 0; };
+  const auto merging = std::ranges::find_if(stores, merges);
+  const auto losing = std::ranges::find_if(stores, has_lost);
+  if (merging == stores.end() || losing == stores.end()) return "";
+  if (merging->row.measured.staleness.stale <= losing->row.measured.staleness.stale) return "";
+  return " The AP store has fewer stale reads than Merging AP because it dropped items, which count as lost writes "
+         "instead.";
+}
+
 // Only a run in which each store made its choice may name the trade-off.
 std::string conclusion_of(const std::vector<StoreCosts>& stores) {
   std::string reasons;
@@ -75,7 +87,8 @@ std::string conclusion_of(const std::vector<StoreCosts>& stores) {
   if (!std::ranges::all_of(stores, has_chosen)) return "This run did not force the stores to choose.\n";
   return wrapped(
              "That is the CAP trade-off: during the partition, the CP store refused requests and stayed consistent, "
-             "while the AP stores stayed available and served stale carts.",
+             "while the AP stores stayed available and served stale carts." +
+                 note_on_merging(stores),
              trade_off_width, 0) +
          '\n';
 }

@@ -118,12 +118,12 @@ std::string describe_comparisons(const Upkeep& upkeep, WallTime now) {
   const Pairing& oldest = *std::ranges::min_element(upkeep.pairings, {}, at);
   std::uint64_t differed = 0;
   for (const Pairing& pairing : upkeep.pairings) differed += pairing.last ? pairing.last->keys_differed : 0;
-  const std::string when = oldest.last ? "all replicas were compared within the last " +
-                                             short_time(std::max(now - oldest.last->at, WallTime::duration::zero()))
+  const std::string when = oldest.last ? "the replicas were last compared up to " + time_ago(oldest.last->at, now)
                                        : fmt::format("{} has not yet compared {} with {}", to_string(oldest.node),
                                                      oldest.partition, to_string(oldest.peer));
   if (!oldest.last && differed == 0) return "anti-entropy: " + when;
-  return fmt::format("anti-entropy: {}, and {} {} differed", when, differed, differed == 1 ? "key" : "keys");
+  return fmt::format("anti-entropy: {}; the last comparisons found {} differing {}", when, differed,
+                     differed == 1 ? "key" : "keys");
 }
 
 std::string describe(const Staleness& staleness) {

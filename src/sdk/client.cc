@@ -68,7 +68,9 @@ Call<Client> connect_in_thread(const Target& target) {
 Answer<Client> Client::connect(const ClientOptions& options) {
   const auto complete = complete_options(options);
   if (!complete && complete.error().code == rift::Code::unreachable)
-    return not_connected(complete.error(), "run `rift cluster up`, set RIFT_ENDPOINTS, or pass endpoints to connect()");
+    return not_connected(complete.error(),
+                         "run `rift cluster up`, choose a running cluster with RIFT_CLUSTER or RIFT_ENDPOINTS, or pass "
+                         "endpoints to connect()");
   if (!complete) return not_connected(complete.error());
   auto connected = rift::Client::connect(*complete);
   if (!connected) return not_connected(connected.error());

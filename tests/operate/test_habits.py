@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Iterator
 
 import pytest
-from clusters import Shell, eventually, running
+from clusters import Shell, cluster_up, eventually, running
 
 
 @pytest.fixture(scope="module")
@@ -70,6 +70,14 @@ def test_an_unknown_keyspace_is_reported_once(rift: Shell, command: str) -> None
     assert len(json.loads(rift.attempt(words + " -o json").stdout)["keys"]) == 30
 
 
+def test_a_common_slip_gets_the_correction(rift: Shell) -> None:
+    for words in ("get --ks bnak ann", "incr --ks bnak ann", "txn --ks bnak 'then incr ann 1'"):
+        assert "did you mean 'bank'?" in rift.attempt(words).stderr
+    assert "did you mean" not in rift.attempt("get --ks orders ann").stderr
+    assert "rift converge KEYSPACE   (without --ks)" in rift.attempt("converge --ks bank").stderr
+    assert "(cp: linearizable" in rift.attempt("keyspace create shop").stderr
+
+
 def test_a_real_cluster_gets_no_advice_for_a_local_one(tmp_path: Path) -> None:
     def expect_no_local_advice(shell: Shell, words: str) -> None:
         done = shell.attempt(words + " --deadline 500ms")
@@ -89,3 +97,9 @@ def test_a_real_cluster_gets_no_advice_for_a_local_one(tmp_path: Path) -> None:
         for words in (put, "scan --ks bank", "status --via n2", "keyspace ls", "members list", "conflicts"):
             expect_no_local_advice(cluster.rift, words)
         expect_no_local_advice(Shell(tmp_path), f"{put} --via {cluster.nodes[0].address}")
+
+
+def test_a_second_terminal_learns_of_the_running_cluster() -> None:
+    with cluster_up("--nodes 1") as cluster:
+        other = cluster.rift.setting(RIFT_CLUSTER="other")
+        assert "or use a running cluster" in other.attempt("get --ks bank ann").stderr

@@ -10,7 +10,8 @@ from pathlib import Path
 from riftkv._errors import NotDone
 
 CLUSTER_NAME = re.compile(r"(?!\.)[A-Za-z0-9._-]{1,64}")
-HINT = "run `rift cluster up`, set RIFT_ENDPOINTS, or pass endpoints to connect()"
+HINT = ("run `rift cluster up`, choose a running cluster with RIFT_CLUSTER or RIFT_ENDPOINTS, "
+        "or pass endpoints to connect()")
 
 
 def _directory() -> Path:

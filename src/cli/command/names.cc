@@ -39,16 +39,6 @@ Words names_below(const Command& parent) {
   return names;
 }
 
-// Whether `typed` begins `name`, or has nearly the same letters in any order.
-bool may_be_typo(std::string typed, std::string name) {
-  if (typed.size() > 1 && name.starts_with(typed)) return true;
-  std::ranges::sort(typed);
-  std::ranges::sort(name);
-  std::string different;
-  std::ranges::set_symmetric_difference(typed, name, std::back_inserter(different));
-  return different.size() <= 2 && different.size() < typed.size();
-}
-
 // The commands that the unknown name `typed` may stand for. `typed` is in lower case.
 Words suggested_commands(const Command& parent, const std::string& typed) {
   Words found;
@@ -96,6 +86,15 @@ std::string why_no_command(const Command& parent, std::span<const std::string> r
 bool is_help_flag(const std::string& word) { return word == "-h" || word == "--help" || word == "--help-all"; }
 
 }  // namespace
+
+bool may_be_typo(std::string typed, std::string name) {
+  if (typed.size() > 1 && name.starts_with(typed)) return true;
+  std::ranges::sort(typed);
+  std::ranges::sort(name);
+  std::string different;
+  std::ranges::set_symmetric_difference(typed, name, std::back_inserter(different));
+  return different.size() <= 2 && different.size() < typed.size();
+}
 
 const Command* find_command(const Command& parent, const std::string& word) {
   if (word.empty()) return nullptr;

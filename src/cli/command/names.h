@@ -9,6 +9,9 @@
 
 namespace rift::cli {
 
+// Whether `typed` begins `name`, or has nearly the same letters in any order.
+bool may_be_typo(std::string typed, std::string name);
+
 // The subcommand of `parent` that has `word` as its name or alias; null if there is none.
 const Command* find_command(const Command& parent, const std::string& word);
 

@@ -111,6 +111,19 @@ Chosen chosen_below(const Command& command, const CLI::App& app) {
   return {.command = &command, .app = &app};
 }
 
+// Says what a missing flag takes, or that this command takes its keyspace without --ks.
+std::string flag_advice(const Command& command, const CLI::ParseError& error, const Words& unexpected) {
+  const auto is_ks = [](const std::string& word) { return word == "--ks" || word.starts_with("--ks="); };
+  for (const Flag& flag : command.flags()) {
+    if (flag.names == "keyspace" && std::ranges::any_of(unexpected, is_ks))
+      return command.title() + " KEYSPACE   (without --ks)";
+    // CLI11 names the missing flag only in its message.
+    if (!flag.is_positional() && std::string_view(error.what()) == CLI::RequiredError(flag.name()).what())
+      return flag.name() + " ...   (" + flag.help + ")";
+  }
+  return {};
+}
+
 UsageError explain_parse_error(const Chosen& chosen, const CLI::ParseError& error, const Words& words) {
   const Command& command = *chosen.command;
   const Words unexpected = chosen.app->remaining();
@@ -124,6 +137,8 @@ UsageError explain_parse_error(const Chosen& chosen, const CLI::ParseError& erro
     for (const std::string& word : unexpected) quoted += (quoted.empty() ? "'" : ", '") + without_mark(word) + "'";
     usage.why = "unexpected argument: " + quoted;
   }
+  if (const std::string advice = flag_advice(command, error, unexpected); !advice.empty())
+    usage.hint = advice + "   |   " + usage.hint;
   if (const std::string advice = dash_advice(command, words); !advice.empty()) usage.hint += "   |   " + advice;
   return usage;
 }

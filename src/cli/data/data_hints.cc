@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/nearest.h"
+#include "cli/command/names.h"
 #include "cli/local/supervise.h"
 #include "cluster/plan.h"
 
@@ -91,6 +93,16 @@ void add_fitting_verb(const Target& target, const Client& client, const caller::
   if (!command.empty()) reply.hint += (reply.hint.empty() ? "" : "   |   ") + command;
 }
 
+void suggest_keyspace(const Client& client, const std::string& keyspace, Answer& reply) {
+  if (reply.code != Code::unknown_keyspace) return;
+  const auto map = client.catalog();
+  std::vector<std::string> similar;
+  for (const auto& [name, known] : map->keyspaces) {
+    if (name != keyspace && may_be_typo(keyspace, name)) similar.push_back(name);
+  }
+  if (!similar.empty()) reply.why += fmt::format("; did you mean '{}'?", nearest(keyspace, similar));
+}
+
 std::string try_cluster(const Target& target) {
   const char* tls = std::getenv("RIFT_TLS");
   const bool has_tls = tls != nullptr && *tls != '\0';
@@ -103,7 +115,7 @@ std::string try_cluster(const Target& target) {
   }
   // A local cluster has no TLS, so starting one would not help.
   if (has_tls) return "name the nodes with --endpoints or RIFT_ENDPOINTS";
-  return fmt::format("rift cluster up{0}   |   rift cluster status{0}   |   --endpoints host:port",
+  return fmt::format("{}   |   rift cluster status{}   |   --endpoints host:port", start_or_choose(target.cluster),
                      target.cluster.flag());
 }
 

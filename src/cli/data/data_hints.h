@@ -19,6 +19,9 @@ std::string hint_for(const Target& target, const QualifiedKey& key, const Answer
 // merge policy has no such verb.
 void add_fitting_verb(const Target& target, const Client& client, const caller::Operation& write, Answer& reply);
 
+// Adds a similar name to the reason of a reply, if `keyspace` does not exist.
+void suggest_keyspace(const Client& client, const std::string& keyspace, Answer& reply);
+
 // Advice for the case that no node answers: how to start a local cluster, or to reach another one.
 std::string try_cluster(const Target& target);
 // `hint`, preceded by the command that restarts or resumes the node of --via if the local

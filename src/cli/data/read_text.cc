@@ -38,7 +38,7 @@ std::string staleness_advice(const Receipt& receipt) {
   if (receipt.teaching != Teaching())
     return "in this teaching keyspace, a read at any level can miss an acknowledged write";
   if (receipt.term != Term()) return "use -c majority for a read that is never stale";
-  return "-c majority sees all writes at MAJORITY or ALL; in ap, only -c all sees all writes at ONE";
+  return "to be sure to see every write, read with -c all in ap, or with -c majority in cp";
 }
 
 std::string seen_text(const Response& response) {

@@ -76,13 +76,15 @@ std::string restart_command_for(const ClusterChoice& cluster, const std::string&
   return {};
 }
 
+std::string start_or_choose(const ClusterChoice& cluster) {
+  const std::string others = flags_of_other_clusters(cluster.folder());
+  return "rift cluster up" + cluster.flag() + (others.empty() ? "" : "   |   or use a running cluster: " + others);
+}
+
 std::string unreachable_hint(const ClusterChoice& cluster, const Error& error) {
   const std::string dir = cluster.folder();
   if (error.code != Code::unreachable || cluster::why_foreign(dir)) return {};
-  if (!cluster::FolderLock::is_held(dir)) {
-    const std::string others = flags_of_other_clusters(dir);
-    return "rift cluster up" + cluster.flag() + (others.empty() ? "" : "   |   or use a running cluster: " + others);
-  }
+  if (!cluster::FolderLock::is_held(dir)) return start_or_choose(cluster);
   const bool has_listener = cluster::has_listener(cluster::control_path(dir)).value_or(false);
   return has_listener ? "rift cluster status" + cluster.flag()
                       : "retry in a moment: the cluster is starting or stopping";

@@ -34,6 +34,8 @@ std::string restart_command_for(const ClusterChoice& cluster, const std::string&
 // The same for one of the "nodes" in the supervisor's status.
 std::string restart_command_from_status(const Json& report, const ClusterChoice& cluster);
 
+// The command that starts this cluster, and the flags that choose another one that runs.
+std::string start_or_choose(const ClusterChoice& cluster);
 // What to try if no node or no supervisor of a cluster answers. Empty if the error itself says it.
 std::string unreachable_hint(const ClusterChoice& cluster, const Error& error);
 std::string unreachable_hint(const Target& target, const Error& error);

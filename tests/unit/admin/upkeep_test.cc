@@ -52,10 +52,11 @@ TEST(Upkeep, NamesTheOldestComparison) {
                                      {.peer = n3, .at = WallTime(70s)}};
   cluster.replica(n2).comparisons = {{.peer = n1, .at = WallTime(98s), .keys_differed = 1}};
   EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
-            "anti-entropy: n2 has not yet compared bank/0 with n3, and 3 keys differed");
+            "anti-entropy: n2 has not yet compared bank/0 with n3; the last comparisons found 3 differing keys");
   cluster.replica(n2).comparisons.push_back({.peer = n3, .at = WallTime(80s)});
-  EXPECT_EQ(describe_comparisons(cluster.upkeep(), WallTime(100s)),
-            "anti-entropy: all replicas were compared within the last 30 s, and 3 keys differed");
+  EXPECT_EQ(
+      describe_comparisons(cluster.upkeep(), WallTime(100s)),
+      "anti-entropy: the replicas were last compared up to 30 s ago; the last comparisons found 3 differing keys");
 }
 
 Staleness some_stale() {

@@ -19,6 +19,16 @@ TEST(TradeOff, HasTheFiguresOfTheReportAndNamesTheTheorem) {
   EXPECT_THAT(text, HasSubstr("That is the CAP trade-off"));
 }
 
+TEST(TradeOff, ExplainsWhyMergingHasMoreStaleReadsOnlyIfItHas) {
+  experiment::Outcome outcome = example_outcome();
+  outcome.results.rows.push_back(outcome.results.rows.back());
+  check::Measured& merging = outcome.results.rows.back().measured;
+  merging.merge = "set";
+  EXPECT_THAT(trade_off_text(make_story(example_experiment(), outcome)), Not(HasSubstr("dropped")));
+  ++merging.staleness.stale;
+  EXPECT_THAT(trade_off_text(make_story(example_experiment(), outcome)), HasSubstr("dropped"));
+}
+
 TEST(TradeOff, ClaimsNoChoiceThatWasNotSeen) {
   Story story = example_story();
   story.results.rows[1].measured.staleness.stale = 0;

@@ -163,7 +163,7 @@ TEST(ReadOfOneCopy, PromisesAFreshReadAtMajorityOnlyInCp) {
     return printed(Format::text, "get", read).err.find(words) != std::string::npos;
   };
   EXPECT_TRUE(says(cp, "use -c majority for a read that is never stale"));
-  EXPECT_TRUE(says(ap, "only -c all sees all writes at ONE"));
+  EXPECT_TRUE(says(ap, "read with -c all in ap"));
   EXPECT_FALSE(says(ap, "never stale"));
   EXPECT_TRUE(says(sloppy, "any level can miss"));
   EXPECT_FALSE(says(sloppy, "-c "));
