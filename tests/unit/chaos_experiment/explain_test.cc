@@ -58,7 +58,7 @@ TEST(Explain, DrawsWhenEachStepLasts) {
   EXPECT_THAT(text, HasSubstr("  ..........####################.............................. cut\n"));
   EXPECT_THAT(text, HasSubstr("  ........................................#................... reset\n"));
   EXPECT_THAT(text, HasSubstr("  0 s                                                     60 s\n"));
-  EXPECT_THAT(text, HasSubstr("    10 s   for 20 s the network is cut"));
+  EXPECT_THAT(text, HasSubstr("    10 s   for 20 s a cut separates"));
 }
 
 TEST(Explain, TellsThatNothingHappens) {
