@@ -46,8 +46,7 @@ bool is_free(unsigned port) {
 }
 
 // Takes a port that has no connection in TIME_WAIT, and leaves one there. So for a minute no other
-// cluster takes the port, while a node can listen on it. The connections of a killed node protect
-// its ports in the same way.
+// cluster takes the port, while a node can listen on it.
 bool reserve_port(unsigned port) {
   const int listener = new_tcp_socket();
   const int client = new_tcp_socket();
@@ -103,6 +102,18 @@ std::vector<unsigned> free_ports(std::size_t count) {
     if (reserve_port(port)) ports.push_back(port);
   }
   return ports;
+}
+
+std::vector<Descriptor> hold_ports(const NodePlan& node) {
+  std::vector<Descriptor> held;
+  for (const Use& use : uses) {
+    const auto address = parse_address(node.*use.address);
+    if (!address || address->host != "127.0.0.1") continue;  // the node has a network of its own
+    Descriptor socket(new_tcp_socket());
+    if (allow_reuse(socket.get()) && at_loopback(::bind, socket.get(), address->port))
+      held.push_back(std::move(socket));
+  }
+  return held;
 }
 
 std::vector<std::string> taken_ports(const NodePlan& node) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/descriptor.h"
 #include "cluster/plan.h"
 
 namespace rift::cluster {
@@ -12,6 +13,10 @@ namespace rift::cluster {
 // Returns free ports outside the range from which the kernel takes ports for outgoing connections.
 // Returns fewer than `count` if there are no more. For a minute, no other call returns them.
 std::vector<unsigned> free_ports(std::size_t count);
+
+// Keeps other clusters from the ports of a node while the result lives. The sockets do not listen,
+// so the node can. Call it before the node starts. A port that another program has is left out.
+std::vector<Descriptor> hold_ports(const NodePlan& node);
 
 // Describes the ports of a stopped node that other programs use, one line each: "127.0.0.1:20001,
 // where it serves clients, is taken by python3 (pid 4242)".

@@ -44,6 +44,7 @@ struct Node {
   std::optional<Child> child;
   bool paused = false;
   std::unique_ptr<env::FaultBoard> faults{};  // null without SupervisorOptions::node_faults
+  std::vector<Descriptor> held_ports{};       // so that it can restart after any time
 };
 
 namespace fs = std::filesystem;
@@ -179,6 +180,7 @@ class Supervisor::Impl {
 
   Result<void> prepare() {
     for (auto& [id, node] : nodes_) {
+      node.held_ports = hold_ports(node.plan);
       const std::string folder = files(id);
       TRY(make_private_folder(folder));
       // A new data folder is created and synced by the node. Older versions left theirs open to

@@ -2,16 +2,12 @@
 // the replica must stop or stay silent until it has a new state, or the read must be refused. It
 // must never crash and never lose data silently. First, copies of one node's folder are damaged and
 // started apart from the cluster, which keeps running; then the node's own folder.
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include <csignal>
 #include <filesystem>
 #include <random>
 
-#include "base/address.h"
 #include "cluster/child.h"
-#include "cluster/descriptor.h"
 #include "tests/integration/load.h"
 #include "tests/places.h"
 
@@ -82,20 +78,6 @@ std::vector<Damage> damages(const fs::path& data) {
   return result;
 }
 
-// Other clusters avoid the ports of a dead node for only a minute. This socket keeps them away for
-// longer. It does not listen, so the node can.
-cluster::Descriptor hold_port(const std::string& address) {
-  cluster::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const int on = 1;
-  sockaddr_in place{};
-  place.sin_family = AF_INET;
-  place.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  place.sin_port = htons(static_cast<std::uint16_t>(parse_address(address).value().port));
-  EXPECT_EQ(::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
-  EXPECT_EQ(::bind(socket.get(), reinterpret_cast<sockaddr*>(&place), sizeof place), 0) << address;
-  return socket;
-}
-
 class Damaged : public testing::Test {
  protected:
   Damaged() : nodes_(3) {
@@ -115,9 +97,6 @@ class Damaged : public testing::Test {
     for (const ReplicaStatus& replica : status.status.replicas) last_[replica.partition] = replica.last;
     await_sync_record();
     ASSERT_TRUE(nodes_.supervisor().kill(victim));
-    const cluster::NodePlan plan = nodes_.node(victim);
-    for (const std::string& address : {plan.listen, plan.peer_listen, plan.http, plan.redis})
-      held_ports_.push_back(hold_port(address));
     fs::copy(nodes_.data(victim), pristine(), fs::copy_options::recursive);
   }
   fs::path pristine() const { return nodes_.folder().path() + "/pristine"; }
@@ -305,7 +284,6 @@ class Damaged : public testing::Test {
     return false;
   }
 
-  std::vector<cluster::Descriptor> held_ports_;
   std::map<PartitionId, LogIndex> last_;
   std::map<std::string, std::map<std::string, std::uint64_t>> intact_;
 };

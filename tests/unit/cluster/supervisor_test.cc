@@ -11,6 +11,7 @@
 
 #include "cluster/child.h"
 #include "cluster/log_file.h"
+#include "tests/kit/reserved_port.h"
 #include "tests/unit/cluster/folder.h"
 #include "tests/unit/cluster/listener.h"
 
@@ -43,6 +44,32 @@ NodeReport report_of(const Supervisor& supervisor, NodeId node) {
     if (report.node == node) return report;
   }
   return {};
+}
+
+// Binds as free_ports() does.
+bool can_another_cluster_take(std::uint16_t port) {
+  const Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.sin_port = htons(port);
+  return ::bind(socket.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+}
+
+TEST(Supervisor, KeepsThePortOfANodeThatIsDown) {
+  const Folder folder;
+  SupervisorOptions chosen = options(folder, good_node);
+  // Unlike the ports of a new plan, this one has no connection in TIME_WAIT that protects it.
+  std::optional<kit::ReservedPort> reserved(std::in_place);
+  const std::uint16_t port = reserved->number();
+  const std::string address = "127.0.0.1:" + std::to_string(port);
+  chosen.plan.nodes.front().http = address;
+  const auto supervisor = MUST(Supervisor::create(chosen));
+  reserved.reset();
+  ASSERT_TRUE(supervisor->start_all());
+  ASSERT_TRUE(supervisor->kill(NodeId(1)));
+  EXPECT_FALSE(can_another_cluster_take(port));
+  const test::Listener like_the_restarted_node(address);
 }
 
 TEST(Supervisor, StartsKillsPausesAndRestartsByNode) {
