@@ -18,6 +18,7 @@ std::string told(const std::string& keys) {
 TEST(Explain, TellsEachActionInWords) {
   EXPECT_EQ(told("cut = \"leader(bank), any / rest\""),
             "for 2 s a cut separates the leader of bank and a random node from the others");
+  EXPECT_EQ(told("cut = \"n1 / n2, n3 / rest\""), "for 2 s a cut separates these sides: n1; n2 and n3; the others");
   EXPECT_EQ(told("cut = \"leader > rest\""), "for 2 s traffic from the leader does not reach the others");
   EXPECT_EQ(told("cut = \"n1, n2 > rest\""), "for 2 s traffic from n1 and n2 does not reach the others");
   EXPECT_EQ(told("cut = \"rest > leader\""), "for 2 s traffic from the others does not reach the leader");

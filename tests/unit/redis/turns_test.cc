@@ -22,6 +22,7 @@ struct Layout {
   std::uint32_t nodes;
   Duration delay_min;
   Duration delay_max;
+  std::uint32_t idle_nodes = 0;  // the first ones; their clients send nothing
 };
 
 // Several gateways share the store of a Port. The first is on the leader, so it is the fastest.
@@ -39,12 +40,13 @@ class Rivals {
 
   // Runs until there are `count` replies, and every node has given a tenth of that number.
   std::vector<std::string> run(std::size_t count) {
-    for (Node& node : nodes_) {
+    const auto first_busy = nodes_.begin() + layout_.idle_nodes;
+    std::for_each(first_busy, nodes_.end(), [this](Node& node) {
       for (const SessionId client : node.clients) node.gateway.session(client).receive(command_);
       advance(node);
-    }
+    });
     const auto lags = [count](const Node& node) { return node.replies < count / 10; };
-    while (replies_.size() < count || std::ranges::any_of(nodes_, lags)) {
+    while (replies_.size() < count || std::any_of(first_busy, nodes_.end(), lags)) {
       auto event = events_.extract(events_.begin());
       port.now = {event.key(), WallTime(std::chrono::floor<WallTime::duration>(event.key().time_since_epoch()))};
       event.mapped()();
@@ -168,6 +170,13 @@ TEST(RedisTurns, ARefusalAmongFarNodesNamesTheCompetition) {
     }
   }
   EXPECT_GT(refusals, 0U);
+}
+
+TEST(RedisTurns, AFarNodeThatWritesAloneIsNotRefused) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    Rivals rivals(seed, Layout{5, 140ms, 160ms, 4}, "incr n\n");
+    ASSERT_THAT(rivals.run(commands / 3), testing::Each(testing::StartsWith(":"))) << "seed " << seed;
+  }
 }
 
 // Another node has the oldest ticket, and never ends its turn. Only its claims wake this node.
