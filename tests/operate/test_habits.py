@@ -70,9 +70,14 @@ def test_an_unknown_keyspace_is_reported_once(rift: Shell, command: str) -> None
     assert len(json.loads(rift.attempt(words + " -o json").stdout)["keys"]) == 30
 
 
+@pytest.mark.parametrize("words", ["get ann", "mget ann bob", "incr ann", "txn 'then incr ann 1'", "scan", "watch ann",
+                                   "compact --revision 1", "lock job", "lock job -- true", "unlock job --holder me"])
+def test_a_misspelt_keyspace_gets_the_correction(rift: Shell, words: str) -> None:
+    verb, _, rest = words.partition(" ")
+    assert "did you mean 'bank'?" in rift.attempt(f"{verb} --ks bnak {rest}").stderr
+
+
 def test_a_common_slip_gets_the_correction(rift: Shell) -> None:
-    for words in ("get --ks bnak ann", "incr --ks bnak ann", "txn --ks bnak 'then incr ann 1'"):
-        assert "did you mean 'bank'?" in rift.attempt(words).stderr
     assert "did you mean" not in rift.attempt("get --ks orders ann").stderr
     assert "rift converge KEYSPACE   (without --ks)" in rift.attempt("converge --ks bank").stderr
     assert "(cp: linearizable" in rift.attempt("keyspace create shop").stderr

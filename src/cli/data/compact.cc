@@ -1,6 +1,7 @@
 // `rift compact`: discards the history of a cp partition.
 
 #include "cli/data/data_command.h"
+#include "cli/data/data_hints.h"
 
 namespace rift::cli {
 namespace {
@@ -13,9 +14,10 @@ struct CompactOptions : DataOptions {
 Output run_compact(const CompactOptions& options, const Console& console) {
   return with_client(options, console, [&](Client& client, Level) {
     const Stopwatch stopwatch;
-    const Answer answer = console.wait_for(options.keyspace, [&] {
+    Answer answer = console.wait_for(options.keyspace, [&] {
       return client.compact(options.keyspace, PartitionId(options.partition), Revision(options.revision));
     });
+    answer.why += keyspace_suggestion(client, options.keyspace, answer.code);
     Show show{.name = "compact", .took = stopwatch.elapsed()};
     if (answer.results)
       show.summary = fmt::format("history compacted up to revision {}", answer.results->compacted.value());

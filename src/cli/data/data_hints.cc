@@ -93,14 +93,14 @@ void add_fitting_verb(const Target& target, const Client& client, const caller::
   if (!command.empty()) reply.hint += (reply.hint.empty() ? "" : "   |   ") + command;
 }
 
-void suggest_keyspace(const Client& client, const std::string& keyspace, Answer& reply) {
-  if (reply.code != Code::unknown_keyspace) return;
+std::string keyspace_suggestion(const Client& client, const std::string& keyspace, Code code) {
+  if (code != Code::unknown_keyspace) return "";
   const auto map = client.catalog();
   std::vector<std::string> similar;
   for (const auto& [name, known] : map->keyspaces) {
     if (name != keyspace && may_be_typo(keyspace, name)) similar.push_back(name);
   }
-  if (!similar.empty()) reply.why += fmt::format("; did you mean '{}'?", nearest(keyspace, similar));
+  return similar.empty() ? "" : fmt::format("; did you mean '{}'?", nearest(keyspace, similar));
 }
 
 std::string try_cluster(const Target& target) {
@@ -141,11 +141,14 @@ Output connect_refusal(const Target& target, const Error& error) {
   return usage_error(error, target.region.empty() && target.via.empty() ? try_cluster(target) : "");
 }
 
-std::string hint_for(const Target& target, const QualifiedKey& key, const Answer& reply) {
-  if (reply.outcome == Outcome::done) return reply.hint;
-  if (reply.hint.empty()) return with_remedy(target, default_hint(target, key, reply));
-  const bool may_be_misspelt = reply.code == Code::unknown_keyspace;
-  return with_remedy(target, reply.hint + (may_be_misspelt ? "   |   rift keyspace ls" + target.flag() : ""));
+void add_advice(const Target& target, const Client& client, const QualifiedKey& key, Answer& reply) {
+  if (reply.outcome == Outcome::done) return;
+  reply.why += keyspace_suggestion(client, key.keyspace, reply.code);
+  if (reply.hint.empty())
+    reply.hint = default_hint(target, key, reply);
+  else if (reply.code == Code::unknown_keyspace)
+    reply.hint += "   |   rift keyspace ls" + target.flag();
+  reply.hint = with_remedy(target, reply.hint);
 }
 
 }  // namespace rift::cli

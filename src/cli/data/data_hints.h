@@ -11,16 +11,17 @@ struct QualifiedKey {
   std::string keyspace;
   std::string key;
 };
-// The node's own hint, or one from this program if the node has none. Empty if the operation is
-// done or nothing would help.
-std::string hint_for(const Target& target, const QualifiedKey& key, const Answer& reply);
+// Completes the reason and the hint of a failed reply. The node's own hint goes before one from
+// this program. The hint stays empty if nothing would help.
+void add_advice(const Target& target, const Client& client, const QualifiedKey& key, Answer& reply);
 
 // Adds the command that fits to the hint of a write, if the keyspace has refused it because its
 // merge policy has no such verb.
 void add_fitting_verb(const Target& target, const Client& client, const caller::Operation& write, Answer& reply);
 
-// Adds a similar name to the reason of a reply, if `keyspace` does not exist.
-void suggest_keyspace(const Client& client, const std::string& keyspace, Answer& reply);
+// What to append to the reason of a failure. Empty unless `code` says that `keyspace` does not
+// exist, and another has a similar name.
+std::string keyspace_suggestion(const Client& client, const std::string& keyspace, Code code);
 
 // Advice for the case that no node answers: how to start a local cluster, or to reach another one.
 std::string try_cluster(const Target& target);

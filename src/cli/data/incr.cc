@@ -44,8 +44,7 @@ Output run_incr(const IncrOptions& options, const Console& console) {
     Answer answer = console.wait_for(options.keyspace, [&] { return client.execute(*operation); });
     if (!options.request_id.empty()) explain_request_id(answer);
     add_fitting_verb(options.target, client, *operation, answer);
-    suggest_keyspace(client, options.keyspace, answer);
-    answer.hint = hint_for(options.target, {options.keyspace, options.key}, answer);
+    add_advice(options.target, client, {options.keyspace, options.key}, answer);
     const Show show{.name = "incr",
                     .key = options.key,
                     .took = stopwatch.elapsed(),

@@ -62,8 +62,7 @@ Output run_key_call(const KeyOptions& options, const Console& console, const Key
   const auto execute = [&] { return (*client)->execute(operation); };
   Answer reply = call.send ? call.send(**client) : console.wait_for(options.keyspace, execute);
   add_fitting_verb(options.target, **client, operation, reply);
-  suggest_keyspace(**client, options.keyspace, reply);
-  reply.hint = hint_for(options.target, {options.keyspace, options.key}, reply);
+  add_advice(options.target, **client, {options.keyspace, options.key}, reply);
   Show show = call.show;
   show.key = options.key;
   show.took = stopwatch.elapsed();

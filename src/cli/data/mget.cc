@@ -1,6 +1,7 @@
 // `rift mget`: reads several keys.
 
 #include "cli/data/data_command.h"
+#include "cli/data/data_hints.h"
 
 namespace rift::cli {
 namespace {
@@ -12,11 +13,12 @@ struct MgetOptions : DataOptions {
 Output run_mget(const MgetOptions& options, const Console& console) {
   return with_client(options, console, [&](Client& client, Level level) {
     const Stopwatch stopwatch;
-    const Answer answer = console.wait_for(options.keyspace, [&] {
+    Answer answer = console.wait_for(options.keyspace, [&] {
       // In an ap keyspace, the JSON answer has a token for each key.
       return client.multi_get(options.keyspace, options.keys,
                               {.level = level, .mints_token = true, .max_staleness = options.max_staleness});
     });
+    answer.why += keyspace_suggestion(client, options.keyspace, answer.code);
     const Show show{.name = "mget",
                     .key = options.keys.front(),
                     .took = stopwatch.elapsed(),

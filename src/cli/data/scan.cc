@@ -3,6 +3,7 @@
 #include "base/coding.h"
 #include "base/limits.h"
 #include "cli/data/data_command.h"
+#include "cli/data/data_hints.h"
 #include "cli/data/paged_calls.h"
 
 namespace rift::cli {
@@ -110,7 +111,11 @@ Output run_scan(const ScanOptions& options, const Console& console) {
                              .level = level,
                              .cursor = options.cursor,
                              .max_staleness = options.max_staleness});
-    if (!scan) return refusal(scan.error(), "rift keyspace ls" + options.target.flag());
+    if (!scan) {
+      Error error = scan.error();
+      error.detail += keyspace_suggestion(client, options.keyspace, error.code);
+      return refusal(error, "rift keyspace ls" + options.target.flag());
+    }
     PageReader reader(client, console);
     PagePrinter printer(options, console);
     // Ask the scan, not the client's map from before it: that may have lacked the keyspace.

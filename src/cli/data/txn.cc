@@ -89,8 +89,7 @@ Output run_txn(const TxnOptions& options, const Console& console) {
   const Stopwatch stopwatch;
   return with_client(options, console, [&](Client& client, Level level) {
     Answer answer = console.wait_for(options.keyspace, [&] { return send_txn(client, options, *request, level); });
-    suggest_keyspace(client, options.keyspace, answer);
-    answer.hint = hint_for(options.target, {options.keyspace, telling_key(*request)}, answer);
+    add_advice(options.target, client, {options.keyspace, telling_key(*request)}, answer);
     if (answer.is_done()) complete(*request, console.format(), *answer.results);
     const Show show{.name = "txn", .took = stopwatch.elapsed(), .summary = txn_summary(answer)};
     Output output = reply_output(console, show, answer);

@@ -136,7 +136,7 @@ Output run_watch(const WatchOptions& options, const Console& console) {
           ? fmt::format("rift scan --ks {}{}, then continue the watch with{}", shell_word(options.keyspace),
                         options.target.flag(), printer.resume(partitions_of(*(*client)->catalog(), *request)).flags)
           : ended->hint;
-  return refusal(Error{ended->code, ended->why}, hint);
+  return refusal(Error{ended->code, ended->why + keyspace_suggestion(**client, options.keyspace, ended->code)}, hint);
 }
 
 }  // namespace

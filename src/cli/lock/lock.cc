@@ -48,11 +48,11 @@ std::string default_holder() {
   return fmt::format("{}:{}:{:08x}", host, ::getpid(), std::random_device{}());
 }
 
-Output lock_output(const LockFlags& options, const Console& console, Show show, Answer answer) {
+Output lock_output(const LockFlags& options, const Console& console, const Client& client, Show show, Answer answer) {
   show.key = options.key;
   // When `rift lock` has taken the lock, `value` names the holder, but `found` is false.
   if (show.name == "lock" && !answer.value.empty()) show.value = ValueShown::always;
-  answer.hint = hint_for(options.target, {options.keyspace, options.key}, answer);
+  add_advice(options.target, client, {options.keyspace, options.key}, answer);
   return reply_output(console, show, answer);
 }
 
@@ -140,7 +140,8 @@ Output take_and_run(const LockFlags& options, const Console& console, const Lock
                                .notice = notice,
                                .is_given_up = is_given_up});
   if (!taken.lock && shim.is_gone()) return Exit::not_done;
-  if (!taken.lock) return lock_output(options, console, {.name = "lock", .took = stopwatch.elapsed()}, taken.answer);
+  if (!taken.lock)
+    return lock_output(options, console, **client, {.name = "lock", .took = stopwatch.elapsed()}, taken.answer);
   const Exit exit = console.print(run_under(options, *taken.lock, shim, notice));
   job_ended.set_value();
   console.wait_for(options.keyspace, [&] { return taken.lock->release(); });
@@ -171,7 +172,7 @@ Output take_for_lease(const LockFlags& options, const Console& console, const Lo
   Answer answer = wait_for_lock(**client, operation, start + times.wait, WaitNote(console, options));
   if (answer.is_done()) answer.value = Bytes(options.holder);
   const Duration took = std::chrono::steady_clock::now() - start;
-  Output output = lock_output(options, console, {.name = "lock", .took = took}, answer);
+  Output output = lock_output(options, console, **client, {.name = "lock", .took = took}, answer);
   if (!answer.is_done()) return output;
   output.line("  holder  {}", options.holder);
   output.line("  fence   {}", answer.version.create_revision.value());
@@ -196,7 +197,7 @@ Output run_unlock(const LockFlags& options, const Console& console) {
   if (!client) return connect_refusal(options.target, client.error());
   const Answer answer = (*client)->execute(
       {.keyspace = options.keyspace, .verb = Verb::unlock, .key = Bytes(options.key), .value = Bytes(options.holder)});
-  return lock_output(options, console, {.name = "unlock", .took = stopwatch.elapsed()}, answer);
+  return lock_output(options, console, **client, {.name = "unlock", .took = stopwatch.elapsed()}, answer);
 }
 
 }  // namespace
