@@ -77,8 +77,11 @@ def test_a_misspelt_keyspace_gets_the_correction(rift: Shell, words: str) -> Non
     assert "did you mean 'bank'?" in rift.attempt(f"{verb} --ks bnak {rest}").stderr
 
 
-def test_a_common_slip_gets_the_correction(rift: Shell) -> None:
+def test_an_unrelated_keyspace_name_gets_no_correction(rift: Shell) -> None:
     assert "did you mean" not in rift.attempt("get --ks orders ann").stderr
+
+
+def test_a_common_slip_gets_the_correction(rift: Shell) -> None:
     assert "rift converge KEYSPACE   (without --ks)" in rift.attempt("converge --ks bank").stderr
     assert "(cp: linearizable" in rift.attempt("keyspace create shop").stderr
 

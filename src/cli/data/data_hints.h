@@ -11,8 +11,8 @@ struct QualifiedKey {
   std::string keyspace;
   std::string key;
 };
-// Completes the reason and the hint of a failed reply. The node's own hint goes before one from
-// this program. The hint stays empty if nothing would help.
+// Completes the reason and the hint of a failed reply. It keeps the node's hint, and gives a
+// default one only if the node has none. The hint stays empty if nothing would help.
 void add_advice(const Target& target, const Client& client, const QualifiedKey& key, Answer& reply);
 
 // Adds the command that fits to the hint of a write, if the keyspace has refused it because its

@@ -26,7 +26,7 @@ struct Layout {
 };
 
 // Several gateways share the store of a Port. The first is on the leader, so it is the fastest.
-// Each has two clients, which repeat one command.
+// Each has two clients, which repeat one command unless their node is idle.
 class Rivals {
  public:
   Rivals(std::uint64_t seed, Layout layout, std::string command)
@@ -38,7 +38,7 @@ class Rivals {
     }
   }
 
-  // Runs until there are `count` replies, and every node has given a tenth of that number.
+  // Runs until there are `count` replies, and every busy node has given a tenth of that number.
   std::vector<std::string> run(std::size_t count) {
     const auto first_busy = nodes_.begin() + layout_.idle_nodes;
     std::for_each(first_busy, nodes_.end(), [this](Node& node) {
