@@ -65,7 +65,7 @@ double usual_p99_of(const std::vector<bench::Sample>& samples, Time from, Time t
 // The first phase is the calm one; "during" covers all others.
 Result<json> steady(const Words& words) {
   const auto rate = static_cast<std::uint32_t>(std::stoul(words[3]));
-  const auto load = TRY(SteadyLoad::start(endpoints_of(words[1]), words[2], rate));
+  const auto load = TRY(SteadyLoad::start(endpoints_of(words[1]), words[2], {.rate = rate}));
   std::vector<std::pair<std::string, Time>> phases;
   for (std::string name; std::getline(std::cin, name);) phases.emplace_back(name, steady_now());
   const auto [samples, stale, complaints] = load->stop();

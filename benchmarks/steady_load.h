@@ -1,8 +1,9 @@
 // A load for a cluster that its user changes by hand: puts of new keys alternate with gets of
-// acknowledged ones. It is an open loop on a thread of its own. Used by repair_load.cc and the
-// test of replica moves.
+// acknowledged ones. It runs on a thread of its own, by default as an open loop. Used by
+// repair_load.cc and the test of replica moves.
 #pragma once
 
+#include <limits>
 #include <memory>
 #include <string>
 #include <thread>
@@ -33,21 +34,26 @@ class SteadyLoad {
     std::vector<std::string> complaints;  // about the first requests that failed or were stale
   };
 
-  // `rate` counts puts and gets together.
+  struct Pace {
+    std::uint32_t rate = 0;  // puts and gets together, per second
+    // With this many requests in flight, the load waits for an answer, and so stays below `rate`.
+    std::uint64_t in_flight_max = std::numeric_limits<std::uint64_t>::max();
+  };
+
   static Result<std::unique_ptr<SteadyLoad>> start(const std::vector<std::string>& endpoints, std::string keyspace,
-                                                   std::uint32_t rate) {
+                                                   Pace pace) {
     auto load = std::make_unique<SteadyLoad>();
     load->keyspace_ = std::move(keyspace);
     for (auto& client : load->clients_) client = TRY(Client::connect({.endpoints = endpoints}));
-    load->sender_ = std::jthread([raw = load.get(), rate](const std::stop_token& stop) { raw->send(stop, rate); });
+    load->sender_ = std::jthread([raw = load.get(), pace](const std::stop_token& stop) { raw->send(stop, pace); });
     return load;
   }
 
   // Stops sending, and waits for every answer.
   Results stop() {
     sender_ = {};
+    await_fewer_than(1);
     const Lock lock(mutex_);
-    while (results_.samples.size() < sent_) answered_.wait(mutex_);
     return results_;
   }
 
@@ -83,10 +89,19 @@ class SteadyLoad {
             .value = verb == Verb::put ? Bytes(fmt::format("{:v<100}", number)) : Bytes()};
   }
 
-  void send(const std::stop_token& stop, std::uint32_t rate) {
+  // Returns whether it had to wait.
+  bool await_fewer_than(std::uint64_t in_flight) {
+    const Lock lock(mutex_);
+    if (sent_ - results_.samples.size() < in_flight) return false;
+    while (sent_ - results_.samples.size() >= in_flight) answered_.wait(mutex_);
+    return true;
+  }
+
+  void send(const std::stop_token& stop, Pace pace) {
     Rng rng(1);
-    for (Time due = steady_now(); !stop.stop_requested(); due += Duration(std::chrono::seconds(1)) / rate) {
+    for (Time due = steady_now(); !stop.stop_requested(); due += Duration(std::chrono::seconds(1)) / pace.rate) {
       std::this_thread::sleep_for(due - steady_now());
+      if (await_fewer_than(pace.in_flight_max)) due = steady_now();
       Sample sample{.due = due};
       std::uint64_t number = sent_++;
       if (const Lock lock(mutex_); number % 2 == 1 && !acknowledged_.empty()) {

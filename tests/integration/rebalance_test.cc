@@ -74,8 +74,9 @@ TEST_F(Operated, ANodeJoinsOneLeavesAndOneIsReplacedUnderLoad) {
   start(6, 5);
   nodes->create({.name = "carts", .mode = Mode::ap, .read = Level::majority, .write = Level::majority});
   const auto old_writes = fill(3000);
-  // The load is an open loop, so it must stay below what six sanitized nodes can serve on one core.
-  const auto load = MUST(SteadyLoad::start(nodes->addresses(), "carts", test::is_sanitized ? 100 : 500));
+  // Every put adds a key that must move. On a slow machine, an open loop would prolong each move
+  // with its keys, and take the CPU from other tests.
+  const auto load = MUST(SteadyLoad::start(nodes->addresses(), "carts", {.rate = 500, .in_flight_max = 4}));
   const auto await_puts = [&](std::uint64_t count) {
     const std::uint64_t wanted = load->acknowledged().size() + count;
     return eventually([&] { return load->acknowledged().size() >= wanted; });
