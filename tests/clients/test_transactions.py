@@ -11,7 +11,7 @@ import jsonschema
 import pytest
 
 import riftkv
-from clusters import PATIENCE, TOP, Cluster, eventually
+from clusters import PATIENCE, TOP, Cluster, LocalCluster, eventually
 from conftest import running
 from riftkv._read_own import ReadOwn
 from riftkv.v1 import admin_pb2 as admin
@@ -175,7 +175,7 @@ def test_rift_txn_explains_the_phases(cluster: Cluster) -> None:
     assert sorted(phases, key=told.stderr.index) == phases
 
 
-def cut_during_a_commit(cluster: Cluster, pool: ThreadPoolExecutor, home: int, other: int,
+def cut_during_a_commit(cluster: LocalCluster, pool: ThreadPoolExecutor, home: int, other: int,
                         first: bytes, key: bytes) -> Future[kv.Reply] | None:
     """Returns the transaction if the cut leaves `key` locked. On a busy machine, the cut can miss the lock."""
     def is_locked(budget_ms: int) -> bool:
@@ -186,7 +186,7 @@ def cut_during_a_commit(cluster: Cluster, pool: ThreadPoolExecutor, home: int, o
     transfer = pool.submit(execute, cluster, home, "thin", txn=increments([first, key]))
     while not transfer.done() and not is_locked(50):
         pass
-    cluster.rift(f"net cut n{home} / n{other}")
+    cluster.control("cut", groups=f"n{home} / n{other}")  # on a busy machine, `rift net cut` outlasts the delay
     if is_locked(1000):
         return transfer
     cluster.rift("net heal")
@@ -195,7 +195,7 @@ def cut_during_a_commit(cluster: Cluster, pool: ThreadPoolExecutor, home: int, o
     return None
 
 
-def test_a_locked_key_names_the_partition_that_it_waits_for(cluster: Cluster) -> None:
+def test_a_locked_key_names_the_partition_that_it_waits_for(cluster: LocalCluster) -> None:
     cluster.rift("keyspace create thin --mode cp --partitions 4 --copies 1")
     cluster.rift("scan --ks thin --deadline 60s")
     home, other = (execute(cluster, keyspace="thin", key=one, get={}).receipt.served_by for one in spread("locked")[:2])
