@@ -3,6 +3,7 @@
 // that. A program of your own needs none of this, only riftkv::Client::connect().
 #pragma once
 
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
@@ -39,17 +40,21 @@ class Keyspace {
   // its quorum.
   riftkv::Keyspace small_side() const { return at(0, std::chrono::seconds(3)); }
   riftkv::Keyspace large_side() const { return at(4, std::chrono::seconds(20)); }
+  // Makes one attempt, and gives n1 time to refuse it. A deadline could leave the outcome unknown.
+  riftkv::Keyspace small_side_once() const { return at(0, std::chrono::seconds(20), 1); }
   // Waits until all replicas agree.
   void converge() const { rift("converge " + name_); }
 
  private:
-  riftkv::Keyspace at(int index, riftkv::Duration deadline) const {
+  riftkv::Keyspace at(int index, riftkv::Duration deadline, std::uint32_t attempts = 0) const {
     const std::string status = rift("cluster status -o json");
     const std::string field = "\"listen\":\"";
     std::size_t begin = 0;
     for (int i = 0; i <= index; ++i) begin = status.find(field, begin) + field.size();
     const std::string address = status.substr(begin, status.find('"', begin) - begin);
-    return riftkv::Client::connect({.endpoints = {address}, .pinned = true, .deadline = deadline})->keyspace(name_);
+    const riftkv::ClientOptions options{
+        .endpoints = {address}, .pinned = true, .deadline = deadline, .retry = {.attempts_max = attempts}};
+    return riftkv::Client::connect(options)->keyspace(name_);
   }
 
   std::string name_;

@@ -36,6 +36,10 @@ class Keyspace:
         """A client that reaches only n1. It has a short deadline, because n1 will lose its quorum."""
         return self._at(0, deadline=3)
 
+    def small_side_once(self) -> riftkv.Keyspace:
+        """Makes one attempt, and gives n1 time to refuse it. A deadline could leave the outcome unknown."""
+        return self._at(0, deadline=20, attempts=1)
+
     def large_side(self) -> riftkv.Keyspace:
         """A client that reaches only n5."""
         return self._at(4, deadline=20)
@@ -44,9 +48,10 @@ class Keyspace:
         """Waits until all replicas agree."""
         rift(f"converge {self._name}")
 
-    def _at(self, index: int, deadline: float) -> riftkv.Keyspace:
+    def _at(self, index: int, deadline: float, attempts: int = 0) -> riftkv.Keyspace:
         address = json.loads(rift("cluster status -o json"))["nodes"][index]["listen"]
-        return riftkv.connect(address, pinned=True, deadline=deadline).keyspace(self._name)
+        retry = riftkv.Retry(attempts_max=attempts)
+        return riftkv.connect(address, pinned=True, deadline=deadline, retry=retry).keyspace(self._name)
 
 
 def split() -> None:

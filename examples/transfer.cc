@@ -27,7 +27,7 @@ void audit(const riftkv::Keyspace& bank, const std::vector<std::string>& names) 
 
 int main() {
   const lab::Keyspace accounts("bank", "cp", 4);
-  const auto small = accounts.small_side();
+  const auto small = accounts.small_side_once();
   const auto large = accounts.large_side();
   large.put("ann", "100").or_throw();
 

@@ -35,7 +35,7 @@ def audit(bank: riftkv.Keyspace, *names: str) -> None:
 
 
 accounts = lab.Keyspace("bank", "cp", partitions=4)
-small, large = accounts.small_side(), accounts.large_side()
+small, large = accounts.small_side_once(), accounts.large_side()
 large.put("ann", "100")
 
 lab.split()
