@@ -12,7 +12,6 @@ import pytest
 from runs import BUILD, TOP
 
 CRASH = """nodes = 3
-length = "9s"
 load = [{workload = "register", clients = 1, rate = 10, keys = 4, timeout = "3s"}]
 step = [{at = "2s", for = "0.5s", kill = "all"}%s]"""
 

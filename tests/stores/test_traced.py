@@ -11,7 +11,6 @@ from runs import Run
 
 MIRROR = str(Path(__file__).parent / "mirror")
 TOY = """nodes = 3
-length = "10s"
 load = [{workload = "register", clients = 1, rate = 10, keys = 4, timeout = "3s"}]
 step = [{at = "2s", for = "%s", %s}]"""
 POWER_LOSS = TOY % ("0.5s", 'disk = "all", trouble = "power loss"')
@@ -68,7 +67,7 @@ def test_a_store_that_promises_nothing_may_lose_old_writes(tmp_path, monkeypatch
     shutil.copytree(MIRROR, tmp_path / "mirror")
     recipe = tmp_path / "mirror/recipe.toml"
     recipe.write_text(recipe.read_text().replace('"linearizable", "durable"', ""))
-    experiment = POWER_LOSS.replace('"10s"', '"13s"').replace('"2s"', '"5s"').replace("keys = 4", "new_keys = 1.0")
+    experiment = POWER_LOSS.replace('"2s"', '"5s"').replace("keys = 4", "new_keys = 1.0")
     row, _ = run_toy(tmp_path, monkeypatch, "no sync", experiment, str(tmp_path / "mirror"))
     assert row["verdict"] == "EXPECTED" and int(row["losses"]["total"]) > 0, row["reasons"]
 
