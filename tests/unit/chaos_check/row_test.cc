@@ -129,6 +129,18 @@ TEST(Row, ReplicasThatDifferAndSlowHealsFail) {
   EXPECT_THAT(silent.reasons, Contains(HasSubstr("after the heal, ")));
 }
 
+TEST(Row, AnswersAtTheVeryEndDoNotShowARecovery) {
+  Sample run;
+  for (Operation& op : run.operations) {
+    const bool is_checked = op.scheduled >= at_ms(heal_ms) && op.scheduled < at_ms(end_ms) - run.facts.timeout;
+    if (is_checked) op.outcome = Outcome::not_done;
+  }
+  Evidence evidence = run.evidence();
+  evidence.faults = {{.name = "cut", .begin = at_ms(cut_ms), .end = at_ms(heal_ms)}};
+  const Row late = judge(evidence, run.facts, run.demands);
+  EXPECT_THAT(late.reasons, Contains(HasSubstr("none of the " + std::to_string(late.healed.attempts) + " requests")));
+}
+
 TEST(Row, WritesFasterThanTheNetworkFail) {
   Sample run;
   run.demands.write_p50_min = std::chrono::milliseconds(6);
