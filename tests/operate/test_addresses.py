@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-from clusters import PATIENCE, Cluster, running
+from clusters import PATIENCE, Cluster, eventually, running
 from flood import DATA, GOAWAY, HEADERS, LARGEST, RST_STREAM, Http2, sent
 from riftkv.v1 import kv_pb2
 
@@ -25,6 +25,13 @@ async def next_reply(http: Http2) -> kv_pb2.Reply:
     while await asyncio.wait_for(http.receive(), PATIENCE) != DATA:
         pass
     return kv_pb2.ExecuteResponse.FromString(http.payload[5:]).reply
+
+
+async def next_change(http: Http2) -> kv_pb2.Reply:
+    """A watch also reports its progress while its key does not change."""
+    while not (reply := await next_reply(http)).results.events:
+        assert reply.code == "ok"
+    return reply
 
 
 def on_bank(key: str, **verb: Any) -> bytes:
@@ -60,7 +67,7 @@ def test_each_address_gets_the_changes_of_its_own_watch(tmp_path: Path) -> None:
             assert (await next_reply(http)).code == "ok"
         for source, http in watchers.items():
             cluster.rift(f"put --ks bank {source} for-{source}")
-            assert f"for-{source}" in str(await next_reply(http))
+            assert f"for-{source}" in str(await asyncio.wait_for(next_change(http), PATIENCE))
 
     with running(tmp_path, 1) as cluster:
         cluster.rift("keyspace create bank --mode cp")
@@ -78,7 +85,8 @@ def test_the_limit_of_streams_counts_all_addresses(tmp_path: Path) -> None:
         await watchers[0].call(on_bank("k", watch={}), method="Watch")
         while await asyncio.wait_for(watchers[0].receive(), PATIENCE) != HEADERS:
             pass
-        assert cluster.counter("refused_streams") == 1
+        # A progress report may have passed for a first reply. Then the node is still opening earlier streams.
+        assert eventually(lambda: cluster.counter("refused_streams"), "a stream is refused") == 1
 
     with running(tmp_path, 1) as cluster:
         cluster.rift("keyspace create bank --mode cp")
