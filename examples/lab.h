@@ -40,7 +40,7 @@ class Keyspace {
   // its quorum.
   riftkv::Keyspace small_side() const { return at(0, std::chrono::seconds(3)); }
   riftkv::Keyspace large_side() const { return at(4, std::chrono::seconds(20)); }
-  // Makes one attempt, and gives n1 time to refuse it. A deadline could leave the outcome unknown.
+  // Asks n1 once, and waits for its refusal. A short deadline could leave the outcome unknown.
   riftkv::Keyspace small_side_once() const { return at(0, std::chrono::seconds(20), 1); }
   // Waits until all replicas agree.
   void converge() const { rift("converge " + name_); }

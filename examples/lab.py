@@ -37,7 +37,7 @@ class Keyspace:
         return self._at(0, deadline=3)
 
     def small_side_once(self) -> riftkv.Keyspace:
-        """Makes one attempt, and gives n1 time to refuse it. A deadline could leave the outcome unknown."""
+        """Asks n1 once, and waits for its refusal. A short deadline could leave the outcome unknown."""
         return self._at(0, deadline=20, attempts=1)
 
     def large_side(self) -> riftkv.Keyspace:

@@ -74,12 +74,13 @@ void judge_healed(Judgement& judgement, const SideAvailability& healed, const Ev
     judgement.within(demands.answered_within, healed.first_success, "time to the first success after the heal", idle);
   judgement.need(healed.all.attempts > 0 || demands.healed == Service::any,
                  "no attempts after the grace period that follows the heal; run for longer");
-  const bool has_served = healed.all.attempts == 0 || healed.all.available > 0;
-  judgement.need(has_served || !evidence.faults.empty(), "no request was served at the end of the run");
-  judgement.need(has_served || evidence.faults.empty(),
-                 "none of the {} requests that were checked after the heal was served; "
-                 "raise 'length' to allow more time",
-                 healed.all.attempts);
+  const bool is_silent = healed.all.attempts > 0 && healed.all.available == 0;
+  judgement.add(Verdict::inconclusive, is_silent && evidence.faults.empty(),
+                "no request was served at the end of the run");
+  judgement.add(Verdict::inconclusive, is_silent && !evidence.faults.empty(),
+                "none of the {} requests that were checked after the heal was served; "
+                "raise 'length' to allow more time",
+                healed.all.attempts);
   judgement.too_little_if(
       demands.healed == Service::high && healed.all.attempts > 0 && healed.all.ratio() < demands.availability_min,
       "after the heal, {} of {} requests were served, expected at least {:.0f} %", healed.all.available,

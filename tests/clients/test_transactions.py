@@ -186,7 +186,8 @@ def cut_during_a_commit(cluster: LocalCluster, pool: ThreadPoolExecutor, home: i
     transfer = pool.submit(execute, cluster, home, "thin", txn=increments([first, key]))
     while not transfer.done() and not is_locked(50):
         pass
-    cluster.control("cut", groups=f"n{home} / n{other}")  # on a busy machine, `rift net cut` outlasts the delay
+    # On a busy machine, starting `rift net cut` can take longer than the delay.
+    cluster.control("cut", groups=f"n{home} / n{other}")
     if is_locked(1000):
         return transfer
     cluster.rift("net heal")

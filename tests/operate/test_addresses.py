@@ -85,7 +85,8 @@ def test_the_limit_of_streams_counts_all_addresses(tmp_path: Path) -> None:
         await watchers[0].call(on_bank("k", watch={}), method="Watch")
         while await asyncio.wait_for(watchers[0].receive(), PATIENCE) != HEADERS:
             pass
-        # A progress report may have passed for a first reply. Then the node is still opening earlier streams.
+        # The first loop can mistake a progress report for the reply to its call.
+        # So the node may still be opening earlier streams.
         assert eventually(lambda: cluster.counter("refused_streams"), "a stream is refused") == 1
 
     with running(tmp_path, 1) as cluster:

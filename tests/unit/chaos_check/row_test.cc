@@ -132,8 +132,8 @@ TEST(Row, ReplicasThatDifferAndSlowHealsFail) {
 TEST(Row, AnswersAtTheVeryEndDoNotShowARecovery) {
   Sample run;
   for (Operation& op : run.operations) {
-    const bool is_checked = op.scheduled >= at_ms(heal_ms) && op.scheduled < at_ms(end_ms) - run.facts.timeout;
-    if (is_checked) op.outcome = Outcome::not_done;
+    const bool is_refused = op.scheduled >= at_ms(heal_ms) && op.scheduled < at_ms(end_ms) - run.facts.timeout;
+    if (is_refused) op.outcome = Outcome::not_done;
   }
   Evidence evidence = run.evidence();
   evidence.faults = {{.name = "cut", .begin = at_ms(cut_ms), .end = at_ms(heal_ms)}};
