@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import os
 import re
+import signal
+import subprocess
 from pathlib import Path
 from typing import Iterator
 
 import pytest
-from clusters import Shell, cluster_up, eventually, running
+from clusters import PATIENCE, RIFT, Shell, cluster_up, eventually, running
 
 
 @pytest.fixture(scope="module")
@@ -79,6 +82,25 @@ def test_a_misspelt_keyspace_gets_the_correction(rift: Shell, words: str) -> Non
 
 def test_an_unrelated_keyspace_name_gets_no_correction(rift: Shell) -> None:
     assert "did you mean" not in rift.attempt("get --ks orders ann").stderr
+
+
+def test_a_keyspace_that_was_created_again_gets_no_correction(rift: Shell) -> None:
+    for name in ("shelf", "shelf2"):
+        rift(f"keyspace create {name} --mode cp --partitions 1")
+    rift("put --ks shelf tea 1")
+    with subprocess.Popen([RIFT, "watch", "--ks", "shelf", "tea", "--from", "1"], cwd=rift.folder, text=True,
+                          env={**os.environ, **rift.variables}, stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE) as watch:
+        try:
+            assert "tea" in watch.stdout.readline()
+            watch.send_signal(signal.SIGSTOP)  # so it sees no map without the keyspace
+            rift("keyspace drop shelf --yes")
+            rift("keyspace create shelf --mode cp --partitions 1")
+            watch.send_signal(signal.SIGCONT)
+            errors = watch.communicate(timeout=PATIENCE)[1]
+        finally:
+            watch.kill()
+    assert "unknown_keyspace" in errors and "did you mean" not in errors
 
 
 def test_a_common_slip_gets_the_correction(rift: Shell) -> None:

@@ -96,9 +96,10 @@ void add_fitting_verb(const Target& target, const Client& client, const caller::
 std::string keyspace_suggestion(const Client& client, const std::string& keyspace, Code code) {
   if (code != Code::unknown_keyspace) return "";
   const auto map = client.catalog();
+  if (map->find(keyspace) != nullptr) return "";  // it was dropped and created again
   std::vector<std::string> similar;
   for (const auto& [name, known] : map->keyspaces) {
-    if (name != keyspace && may_be_typo(keyspace, name)) similar.push_back(name);
+    if (may_be_typo(keyspace, name)) similar.push_back(name);
   }
   return similar.empty() ? "" : fmt::format("; did you mean '{}'?", nearest(keyspace, similar));
 }
