@@ -165,7 +165,7 @@ TEST(RedisTurns, ARefusalAmongFarNodesNamesTheCompetition) {
     Rivals rivals(seed, Layout{5, 140ms, 160ms}, "incr n\n");
     for (const std::string& reply : rivals.run(commands / 3)) {
       if (!reply.starts_with('-')) continue;
-      ASSERT_THAT(reply, testing::HasSubstr("conflicted with writes to the same keys")) << "seed " << seed;
+      ASSERT_THAT(reply, testing::HasSubstr("through other nodes")) << "seed " << seed;
       ++refusals;
     }
   }
@@ -211,6 +211,21 @@ TEST_F(RedisBehindAStalledNode, ACommandGetsItsLastAttempt) {
   receive_claim();
   ASSERT_GT(now.steady + Claims::duration_max, deadline);
   EXPECT_EQ(wait(1500ms), ":1");
+}
+
+TEST_F(RedisBehindAStalledNode, ACommandThatOnlyWaitedReportsNoConflict) {
+  const Time deadline = now.steady + command_budget;
+  intercept = [&](const Request& request) {
+    now.steady = deadline;
+    return refuse(request.id, Code::timeout, "the leader did not respond");
+  };
+  send(client, "incr n\n");
+  for (int i = 0; i < 3; ++i) {
+    receive_claim();
+    ASSERT_EQ(wait(700ms), "");
+  }
+  receive_claim();
+  EXPECT_THAT(wait(1500ms), testing::HasSubstr("REFUSED nothing was changed: the command ran out of time"));
 }
 
 TEST_F(RedisBehindAStalledNode, AWaitingQueueKeepsItsOwnClaim) {
