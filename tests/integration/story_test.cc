@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <thread>
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "cluster/child.h"
@@ -144,10 +145,17 @@ TEST(Story, ARunWithTooLittleEvidenceIsRepeatedAtHalfTheRate) {
   const json results = json::parse(read_text(out + "/results.json"));
   for (const json& row : results.at("rows"))
     EXPECT_TRUE(row.at("verdict") == "PASS" || row.at("verdict") == "EXPECTED") << row;
-  EXPECT_NE(read_text(said).find("at half the rate"), std::string::npos) << read_text(said);
-  EXPECT_NE(results.dump().find("--calm 10s --split 40s --healed 20s --rate 15"), std::string::npos);
-  EXPECT_NE(read_text(out + "/experiment.toml").find("\nrate = 15\n"), std::string::npos);
-  EXPECT_FALSE(std::filesystem::exists(named_folder(read_text(said)))) << "the first run's folder";
+  // Sanitized nodes may be too slow for the second run, too. The demo then halves the rate again.
+  const std::string told = read_text(said), halving = "at half the rate";
+  int slowdown = 1;
+  for (std::size_t at = told.find(halving); at != std::string::npos; at = told.find(halving, at + 1)) slowdown *= 2;
+  ASSERT_TRUE(slowdown == 2 || (test::is_sanitized && slowdown > 2)) << told;
+  const double rate = 30.0 / slowdown;
+  const std::string pace =
+      fmt::format("--calm {}s --split {}s --healed {}s --rate {:g}", 5 * slowdown, 20 * slowdown, 10 * slowdown, rate);
+  EXPECT_NE(results.dump().find(pace), std::string::npos) << told;
+  EXPECT_NE(read_text(out + "/experiment.toml").find(fmt::format("\nrate = {:g}\n", rate)), std::string::npos);
+  EXPECT_FALSE(std::filesystem::exists(named_folder(told))) << "the first run's folder";
 }
 
 // The test kills n3 as soon as the load runs.
