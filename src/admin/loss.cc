@@ -349,15 +349,27 @@ void note_members_that_stay(const Survey& survey, LossPlan& plan) {
 
 // The survivor refuses to recover `_system` while it knows a leader. A leader that has only just
 // lost its quorum steps down after an election timeout.
-void await_step_down(Calls& calls, const std::string& survivor) {
+void await_step_down(Calls& calls, const std::string& survivor, Time end) {
   const auto is_led = [](const ReplicaStatus& replica) {
     return replica.partition == topology::system_partition && replica.leader != NodeId();
   };
-  for (const Time end = calls.now() + step_down_limit; calls.now() < end;) {
+  while (calls.now() < end) {
     const auto reply = calls.status(survivor, Calls::Wait::usual);
     if (!reply || std::ranges::none_of(reply->status.replicas, is_led)) return;
     calls.wait(step_down_poll);
   }
+}
+
+// A survivor that has just started may hear of such a leader only after the first wait. Its refusal
+// changes nothing, so the command waits once more.
+Result<topology::Catalog> recover_system(Calls& calls, const std::string& survivor,
+                                         const topology::AcceptedLoss& loss) {
+  const Time end = calls.now() + step_down_limit;
+  await_step_down(calls, survivor, end);
+  auto map = calls.recover(survivor, loss);
+  if (map || map.error().code != Code::invalid) return map;
+  await_step_down(calls, survivor, end);
+  return calls.recover(survivor, loss);
 }
 
 }  // namespace
@@ -407,8 +419,8 @@ Result<topology::Catalog> Members::accept(const LossPlan& plan) const {
   const topology::Catalog map = TRY(Members(endpoints, limit_, calls_).catalog());
   const topology::Member* member = map.member(survivor->second);
   if (member == nullptr) return rift::fail(Code::invalid, to_string(survivor->second) + " is no longer a member");
-  if (!plan.loss.lost.empty()) await_step_down(*calls_, member->client_address);
-  return calls_->recover(member->client_address, plan.loss);
+  if (plan.loss.lost.empty()) return calls_->recover(member->client_address, plan.loss);
+  return recover_system(*calls_, member->client_address, plan.loss);
 }
 
 Result<topology::Catalog> Members::recover(const LossPlan& plan, const Tell& tell) const {

@@ -7,7 +7,7 @@
 
 namespace rift::chaos::storm {
 
-class SimCalls final : public admin::Calls {
+class SimCalls : public admin::Calls {
  public:
   explicit SimCalls(sim::Cluster& cluster) : cluster_(cluster) {}
 
