@@ -37,17 +37,10 @@ struct Footprint {
   std::size_t operations() const { return read.size() + written.size(); }
 };
 
+// Names no key or partition: a command also waits for the conflicts and claims of other commands.
 Reply conflict_refusal() {
   return Reply::error(
-      "REFUSED nothing was changed: the command repeatedly conflicted with writes to the same keys through other "
-      "nodes");
-}
-
-// Claims cover a whole partition, so the command itself may have had no conflict.
-Reply lost_time_refusal() {
-  return Reply::error(
-      "REFUSED nothing was changed: the command ran out of time while it took turns with writes to the same "
-      "partition through other nodes");
+      "REFUSED nothing was changed: the command ran out of time while it competed with writes through other nodes");
 }
 
 Request request_to(const CpQueue::Options& options) {
@@ -289,7 +282,7 @@ bool CpQueue::set_losers_aside(Group& group, const Reply& refusal) {
 void CpQueue::on_refusal(Group& group, const Response& response) {
   may_overlap_ = false;
   likely_keys_.clear();
-  const Reply refusal = has_lost_its_time(group, response) ? lost_time_refusal() : error_of(response);
+  const Reply refusal = has_lost_its_time(group, response) ? conflict_refusal() : error_of(response);
   if (response.outcome == Outcome::not_done && may_be_of_one_key(response)) return hold(group, refusal);
   const bool is_of_one_job = response.code == Code::too_large || response.code == Code::condition_failed ||
                              response.code == Code::disk_full || response.code == Code::invalid ||

@@ -165,7 +165,7 @@ TEST(RedisTurns, ARefusalAmongFarNodesNamesTheCompetition) {
     Rivals rivals(seed, Layout{5, 140ms, 160ms}, "incr n\n");
     for (const std::string& reply : rivals.run(commands / 3)) {
       if (!reply.starts_with('-')) continue;
-      ASSERT_THAT(reply, testing::HasSubstr("through other nodes")) << "seed " << seed;
+      ASSERT_THAT(reply, testing::HasSubstr("competed with writes through other nodes")) << "seed " << seed;
       ++refusals;
     }
   }
