@@ -360,8 +360,8 @@ void await_step_down(Calls& calls, const std::string& survivor, Time end) {
   }
 }
 
-// A survivor that has just started may hear of such a leader only after the first wait. Its refusal
-// changes nothing, so the command waits once more.
+// A survivor that has just started may hear of such a leader only after the first wait. So the
+// command waits and asks once more. That is safe: a node never recovers twice for the same plan.
 Result<topology::Catalog> recover_system(Calls& calls, const std::string& survivor,
                                          const topology::AcceptedLoss& loss) {
   const Time end = calls.now() + step_down_limit;
